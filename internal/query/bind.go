@@ -88,7 +88,7 @@ func (pl *planner) resolveField(p *rql.Path) field {
 		return field{binding.Named(key.name)}
 	}
 	pl.groups.checkSlot(p, &f)
-	return field{f}
+	return field{pl.groups.inGroups(f)}
 }
 
 // bindOperand returns the field of a row that the operand of a condition or an ordering names.

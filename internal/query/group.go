@@ -17,12 +17,15 @@ import (
 // and documents that keys refer to. A group is a row whose document is a reduce result.
 type groupScope struct {
 	pl         *planner
-	keys       []groupKey           // those of group by, followed by those of addImpliedKey
-	keyCount   int                  // the number of keys of group by
+	keys       []groupKey
 	aggregates []aggregate          // in the order of their first use
 	columns    map[string]rql.Value // by name
 	// loadsByKey tells for each item of the load clause whether all documents of a group load the same.
 	loadsByKey []bool
+	// sourceKey is the key id() of the source, or nil. With it, each group loads its source document
+	// into sourceSlot, which follows the slots of the load clause.
+	sourceKey  *groupKey
+	sourceSlot int
 	// isInColumn is set while the expression of a column is compiled, which cannot refer to computed columns.
 	isInColumn bool
 	compiled   map[rql.Value]*expr.Expr // see compileColumn
@@ -50,7 +53,9 @@ func (pl *planner) newGroupScope(q *rql.Query) *groupScope {
 	for _, k := range q.GroupBy {
 		g.addKey(k, q.Select)
 	}
-	g.keyCount = len(g.keys)
+	if g.sourceKey = g.findSourceIDKey(); g.sourceKey != nil {
+		g.sourceSlot = len(pl.loads) + 1
+	}
 	for i, load := range pl.loads {
 		from := &load.from.Field
 		followsKey := load.ids != nil || g.findKey(from) != nil || from.Slot > 0 && g.loadsByKey[from.Slot-1]
@@ -222,13 +227,22 @@ func (g *groupScope) bind(v rql.Value, clause binding.Clause) (_ binding.Field, 
 	case *rql.Call:
 		return g.bindCall(v)
 	case *rql.Path:
-		f := g.pl.scope.Bind(v, clause)
-		if bound, ok := g.bindKey(&f); ok {
-			return bound, true
-		}
-		return g.bindName(&f)
+		return g.bindPath(v, clause)
 	}
 	return binding.Field{}, false
+}
+
+func (g *groupScope) bindPath(p *rql.Path, clause binding.Clause) (_ binding.Field, ok bool) {
+	f := g.pl.scope.Bind(p, clause)
+	// RavenDB's clients put the source's alias before the name of a column too, but never join or group by id().
+	hasAlias := len(binding.Steps(p)) > len(f.Written)
+	isDocumentField := hasAlias && (g.pl.scope.JoinSlots != nil || g.sourceKey != nil)
+	if !isDocumentField && !f.IsWholeDocument() && g.findKey(&f) == nil {
+		if bound, ok := g.bindName(&f); ok {
+			return bound, true
+		}
+	}
+	return g.bindKey(&f)
 }
 
 func (g *groupScope) bindCall(c *rql.Call) (_ binding.Field, ok bool) {
@@ -249,7 +263,7 @@ func (g *groupScope) bindCall(c *rql.Call) (_ binding.Field, ok bool) {
 }
 
 // bindKey binds a field of the documents that is the same in a whole group. The alias of the from
-// clause stands for the group itself.
+// clause stands for the group itself, unless a group has only one source document.
 func (g *groupScope) bindKey(f *binding.Field) (_ binding.Field, ok bool) {
 	if key := g.findKey(f); key != nil {
 		return binding.Named(key.name), true
@@ -257,7 +271,21 @@ func (g *groupScope) bindKey(f *binding.Field) (_ binding.Field, ok bool) {
 	if f.Slot > 0 {
 		return *f, g.loadsByKey[f.Slot-1]
 	}
-	return *f, f.IsWholeDocument() && len(g.keys) > 0
+	return g.inGroups(*f), g.sourceKey != nil || f.IsWholeDocument() && len(g.keys) > 0
+}
+
+// inGroups returns the field of a group that reads the same document as f does in the grouped rows.
+func (g *groupScope) inGroups(f binding.Field) binding.Field {
+	f.Slot = cmp.Or(f.Slot, g.sourceSlot)
+	return f
+}
+
+// inDocuments is the inverse of inGroups.
+func (g *groupScope) inDocuments(f binding.Field) binding.Field {
+	if f.Slot == g.sourceSlot {
+		f.Slot = 0
+	}
+	return f
 }
 
 // bindName binds the name of a column, or a name that stands for an aggregate.
@@ -276,12 +304,16 @@ func (g *groupScope) bindName(f *binding.Field) (_ binding.Field, ok bool) {
 			return bound, true
 		}
 	}
+	isCount := strings.EqualFold(f.Label, "count")
+	if g.sourceKey != nil && !isCount { // The source's fields keep their meaning, whatever is summed.
+		return *f, false
+	}
 	for _, a := range g.aggregates {
 		if a.Kind == index.Sum && a.argument.Equal(f) && !g.isInColumn {
 			return binding.Named(a.name), true
 		}
 	}
-	if strings.EqualFold(f.Label, "count") {
+	if isCount {
 		return g.ensureAggregate(index.Count, nil), true
 	}
 	isResultField := slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return a.name == f.Label }) ||
@@ -300,13 +332,13 @@ func (g *groupScope) mustBind(v rql.Value, clause binding.Clause) binding.Field 
 		g.pl.reject(v.Position(), "a condition must start with a field, not with "+rql.FormatValue(v), "swap the two sides")
 	case isCall && call.Name == "id" && !ok:
 		g.pl.reject(call.Pos, "group by results have no ID", "each result combines several documents")
-	case isCall && call.Name == "key" && g.keyCount > 1:
+	case isCall && call.Name == "key" && len(g.keys) > 1:
 		g.pl.reject(call.Pos, "key() cannot be sorted or compared when there are several group by keys", "name one of the keys")
 	case !ok:
 		g.pl.reject(v.Position(), fmt.Sprintf("%s is neither a group by key nor an aggregate", rql.FormatValue(v)),
 			"add it to group by, or use it in an aggregate such as sum() or max()")
 	case f.Slot > 0:
-		g.pl.mention(&f)
+		g.pl.mention(new(g.inDocuments(f)))
 	}
 	return f
 }
@@ -369,6 +401,8 @@ func (g *groupScope) column(v rql.SelectExpr) (value columnValue, name string) {
 		switch {
 		case f.IsWholeDocument():
 			return wholeDocument(f.Slot), v.Text()
+		case f.Slot > 0 && written.Slot == 0:
+			return &field{f}, writtenName(v, &written)
 		case f.Slot > 0:
 			return &field{f}, f.Label
 		case written.Slot > 0:
@@ -399,10 +433,10 @@ func (g *groupScope) column(v rql.SelectExpr) (value columnValue, name string) {
 // keyColumn returns the column for key(). If there are several keys, its value is an object with
 // one field per key.
 func (g *groupScope) keyColumn() (value columnValue, name string) {
-	if g.keyCount == 1 {
+	if len(g.keys) == 1 {
 		return groupValue{g.keys[0].name}, g.keys[0].label
 	}
-	return groupKeys(g.keys[:g.keyCount]), "key()"
+	return groupKeys(g.keys), "key()"
 }
 
 // groupValue is a column that holds one field of a reduce result.

@@ -6,7 +6,6 @@ import (
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/expr"
-	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -66,15 +65,9 @@ func (g *groupScope) compileColumn(v rql.Value) *expr.Expr {
 	return g.compiled[v]
 }
 
-// addOperandsOf adds the aggregates and the implied keys inside the columns, the having clause and the
-// order of q.
-func (g *groupScope) addOperandsOf(q *rql.Query, order []orderTerm) {
-	impliesKeys := g.hasSourceIDKey()
-	add := func(v rql.Value) {
-		if _, ok := g.bind(v, binding.Search); !ok && impliesKeys {
-			g.addImpliedKey(v)
-		}
-	}
+// addAggregatesOf adds the aggregates inside the columns, the having clause and the order of q.
+func (g *groupScope) addAggregatesOf(q *rql.Query, order []orderTerm) {
+	add := func(v rql.Value) { g.bind(v, binding.Search) }
 	rql.InspectOperands(q.Having, add)
 	for _, term := range order {
 		rql.InspectFields(term.By, add)
@@ -83,41 +76,23 @@ func (g *groupScope) addOperandsOf(q *rql.Query, order []orderTerm) {
 		return
 	}
 	for _, item := range q.Select.Items {
-		if v, ok := item.Value.(rql.Value); ok && (impliesKeys || !rql.IsField(v)) {
+		if v, ok := item.Value.(rql.Value); ok && !rql.IsField(v) {
 			rql.InspectFields(v, add)
 		}
 	}
 }
 
-// hasSourceIDKey reports whether all rows of a group have the same source document. The entries of a named
-// index can differ for one document.
-func (g *groupScope) hasSourceIDKey() bool {
-	return !g.pl.namesIndex && slices.ContainsFunc(g.keys, func(k groupKey) bool {
-		if !rql.IsCall(k.computed, "id") {
-			return false
+// findSourceIDKey returns the key that makes all rows of a group have the same source document, or nil.
+// The entries of a named index can differ for one document.
+func (g *groupScope) findSourceIDKey() *groupKey {
+	for i := range g.keys {
+		if key := &g.keys[i]; rql.IsCall(key.computed, "id") && !g.pl.namesIndex {
+			if f, ok := g.pl.scope.BindID(key.computed.(*rql.Call)); ok && f.Slot == 0 {
+				return key
+			}
 		}
-		f, ok := g.pl.scope.BindID(k.computed.(*rql.Call))
-		return ok && f.Slot == 0
-	})
-}
-
-// addImpliedKey makes v a key if it is a field of the source document. After hasSourceIDKey, such a key
-// splits no group.
-func (g *groupScope) addImpliedKey(v rql.Value) {
-	path, ok := v.(*rql.Path)
-	if !ok || g.computedColumn(v) != nil {
-		return
 	}
-	if f := g.pl.bind(path, binding.Search); f.Slot == 0 {
-		label := writtenName(path, &f)
-		g.keys = append(g.keys, groupKey{
-			GroupKey: index.GroupKey{Path: indexPath(path, &f)},
-			name:     "key(" + label + ")", // An aggregate can be named after a field.
-			label:    label,
-			source:   f,
-			computed: v,
-		})
-	}
+	return nil
 }
 
 // selectsTotals reports whether q has aggregates without group by.

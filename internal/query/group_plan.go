@@ -26,7 +26,7 @@ func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 	// All aggregates must be known before the groups are planned.
 	pl.groups = g
 	order := pl.resolveOrder(q)
-	g.addOperandsOf(q, order)
+	g.addAggregatesOf(q, order)
 
 	filterLimit := q.FilterLimit
 	if pl.scans || len(where.documents)+len(filter.documents) > 0 || !g.fitsIndex() {
@@ -137,7 +137,7 @@ func (g *groupScope) classify(v rql.Value, clause binding.Clause) operandKind {
 	}
 	_, isCall := v.(*rql.Call)
 	switch {
-	case !ok, rql.IsCall(v, "id") && f.Slot == 0:
+	case !ok, rql.IsCall(v, "id") && f.Slot == 0, f.Slot > 0 && f.Slot == g.sourceSlot:
 		return namesDocumentField
 	case f.Slot > 0, slices.ContainsFunc(g.keys, func(k groupKey) bool { return k.name == f.Label }):
 		return namesKey
@@ -184,6 +184,9 @@ func (g *groupScope) planLoads(q *rql.Query) []loadItem {
 				g.rejectLoad(q.Select.Object.Pos, loads[i].alias)
 			}
 		}
+	}
+	if g.sourceKey != nil {
+		loads = append(loads, loadItem{kind: rql.Load, from: field{binding.Named(g.sourceKey.name)}})
 	}
 	return loads
 }

@@ -75,7 +75,7 @@ func (pl *planner) lintLoads(loads []loadItem) {
 // lintKeys passes the keys to the linter. It adds a hint if a key is in documents that the items of an
 // array refer to, and an aggregate reads those items, because the two are not paired.
 func (g *groupScope) lintKeys() {
-	for i := range g.keyCount {
+	for i := range g.keys {
 		key := &g.keys[i]
 		if key.Array {
 			continue
@@ -145,7 +145,7 @@ func (r lintResolver) groupField(v rql.Value) (binding.Field, lint.OperandKind) 
 	g := r.pl.groups
 	f, ok := g.bind(v, r.clause)
 	if ok && f.Slot > 0 {
-		return f, lint.DocumentOperand
+		return g.inDocuments(f), lint.DocumentOperand
 	}
 	for i := range g.keys {
 		if k := &g.keys[i]; ok && k.name == f.Label && !k.Array {

@@ -54,6 +54,9 @@ func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 	if slices.ContainsFunc(names[2:], func(name string) bool { return slices.Contains(scriptMembers, name) }) {
 		return nil, false
 	}
+	if pl.groups != nil {
+		alias = pl.groups.inGroups(alias)
+	}
 	return &plainField{slot: alias.Slot, names: names[1:]}, true
 }
 

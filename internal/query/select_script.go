@@ -1,6 +1,7 @@
 package query
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -45,8 +46,12 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 // the program (see scriptExpression). It omits parameters that no script mentions, because compiled
 // programs are cached by their text and parameter lists can be long.
 func (pl *planner) bindVariables(t *scriptText) {
+	source := "this"
+	if pl.groups != nil && pl.groups.sourceKey != nil {
+		source = "arguments[" + strconv.Itoa(pl.groups.sourceSlot) + "]"
+	}
 	if isIdentifier(pl.scope.Alias) {
-		t.add("const ", pl.scope.Alias, "=this;")
+		t.add("const ", pl.scope.Alias, "=", source, ";")
 	}
 	if pl.revisions {
 		pl.wrapBuiltinsForRevisions(t)

@@ -153,6 +153,24 @@ func TestReports_GroupByIDDeterminesTheSourceDocument(t *testing.T) {
 	f(lines+"order by Total desc select Total, o.Lines.Count, sum(l.Q) / Total", "20,1,0.5 10,2,1.2")
 	f(lines+"order by key() select Lines[0], Lines limit 1, 1", `{"P":"x","Q":10,"Price":1},[{"P":"x","Q":10,"Price":1}]`)
 	n.Want(400, "POST", reportDatabase+"queries", reportRequest(companies+"select o.Total"))
+	f(companies+"order by c.Name select {N: c.Name}", `"Bolt" "Café Crashes"`)
+	f(companies+"order by c.Name select {N: c.Name + this.Count}", `"Bolt1" "Café Crashes2"`)
+	f(companies+"having N = 'Bolt' select c.Name as N", `"Bolt"`)
+	f(companies+"having c.Code[] = 'b' select c.Name", `"Bolt"`)
+	f(companies+"having exists(c.Missing) or c.Missing != 1 select c.Name", "")
+	f(lines+"order by key() select o.Lines[].P, count() limit 1, 1", `["x"],1`)
+	f(lines+"order by Total select Total, sum(Total) as S", "10,20 20,20")
+	f(lines+"having o.Total = 10 select o.Total + 0, sum(o.Total) as S", "10,20")
+}
+
+func TestReports_AliasSelectsFieldInsteadOfColumn(t *testing.T) {
+	t.Parallel()
+	n, f := startWithSales(t)
+	const lines = "from Orders o unnest Lines as l "
+	f(lines+"where o.Total = 10 group by o.Company select sum(l.Q) as Total", "12")
+	f(lines+"where o.Total > 0 group by id(o) order by o.Total select o.Total as F, sum(l.Q) as Total", "10,12 20,10")
+	f(lines+"where o.Total > 0 group by id(o) order by Total select o.Total as F, sum(l.Q) as Total", "20,10 10,12")
+	n.Want(400, "POST", reportDatabase+"queries", reportRequest(lines+"group by o.Company order by o.Total select sum(l.Q) as Total"))
 }
 
 func TestReports_Refusals(t *testing.T) {
