@@ -4,6 +4,8 @@ import (
 	"net/http"
 
 	"github.com/rs/cors"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
 // newCORS returns nil if there are no origins. The policy does not allow credentials, so a page has to send a
@@ -23,6 +25,10 @@ func newCORS(origins []string) *cors.Cors {
 
 // serveCORS sets the headers for an allowed origin. It reports whether it has answered a preflight request.
 func (h *Handler) serveCORS(w http.ResponseWriter, r *http.Request) (isPreflight bool) {
+	// Some browsers present a certificate even if the page asks for no credentials.
+	if r.Method != http.MethodOptions && web.ReliesOnCertificate(r) {
+		return false
+	}
 	isPreflight = true
 	h.cors.ServeHTTP(w, r, func(http.ResponseWriter, *http.Request) { isPreflight = false })
 	return isPreflight

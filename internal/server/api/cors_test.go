@@ -26,6 +26,9 @@ func TestCORS_AllowsListedOriginsWithTokensOnly(t *testing.T) {
 		}
 		page.Cert = n.RegisterCertificate(0, "Operator", "")
 		page.Want(403, "PUT", path, "{}")
+		if got := page.Do("GET", path, "").Header.Get("Access-Control-Allow-Origin"); got != "" {
+			t.Errorf("%s can read with the browser's certificate", got)
+		}
 		page.WithToken("").Want(403, "PUT", path, "{}")
 	}
 }

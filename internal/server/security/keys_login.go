@@ -80,8 +80,13 @@ func (s *Service) IssueToken(ctx context.Context, source, account, keyText strin
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	token := login.NewToken(login.Bearer, key.ID, s.opts.Now().Add(bearerTokenLifetime), secrets.tokenSecret)
-	return IssuedToken{Text: token.Text(), Lifetime: bearerTokenLifetime, Caller: caller}, nil
+	now, lifetime := s.opts.Now(), bearerTokenLifetime
+	token := login.NewToken(login.Bearer, key.ID, now.Add(lifetime), secrets.tokenSecret)
+	if notAfter := s.keys.records.rows(s.state())[key.ID.String()].value.NotAfter; !notAfter.IsZero() {
+		// OAuth clients take a lifetime of zero to mean that the token never expires.
+		lifetime = min(lifetime, max(notAfter.Sub(now).Truncate(time.Second), time.Second))
+	}
+	return IssuedToken{Text: token.Text(), Lifetime: lifetime, Caller: caller}, nil
 }
 
 // checkOrigin rejects a login that another server has relayed here. If such a login succeeded, the

@@ -63,7 +63,11 @@ func (s *SSO) provider() (*currentProvider, error) {
 	if err := cmp.Or(err, json.Unmarshal(text, &config)); err != nil {
 		return nil, err
 	}
-	s.current.CompareAndSwap(last, &currentProvider{s.newProvider(config), record.etag})
+	next := s.newProvider(config)
+	if last != nil {
+		next.InheritKeys(last.Provider)
+	}
+	s.current.CompareAndSwap(last, &currentProvider{next, record.etag})
 	return s.provider()
 }
 

@@ -48,3 +48,18 @@ func TestOAuth_ServesStandardClient(t *testing.T) {
 		client.Want(403, "GET", "/databases/db1/stats", "")
 	}
 }
+
+func TestOAuth_TokenEndsWithItsKey(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	server := httptest.NewTLSServer(n.Handler)
+	defer server.Close()
+	notAfter := time.Now().Add(10 * time.Minute).UTC()
+	spec := fmt.Sprintf(`{"Account":"job","Name":"short","SecurityClearance":"Operator","NotAfter":%q}`, notAfter.Format(time.RFC3339))
+	key := fmt.Sprint(n.Want(201, "POST", apitest.APIKeysPath, spec).Get(t, "Key"))
+	config := clientcredentials.Config{ClientID: "job", ClientSecret: key, TokenURL: server.URL + "/oauth/token"}
+	token, err := config.Token(context.WithValue(t.Context(), oauth2.HTTPClient, server.Client()))
+	if err != nil || token.Expiry.Sub(notAfter).Round(5*time.Minute) != 0 {
+		t.Errorf("Token = %v, %v, want one that expires at %v", token, err, notAfter)
+	}
+}

@@ -63,6 +63,20 @@ func TestSSO_FollowsKeyRotationAndSurvivesOutage(t *testing.T) {
 	c.Want(200, "GET", "/admin/sso", "")
 }
 
+func TestSSO_KeepsKeysWhenConfiguredAgain(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	p := n.StartProvider()
+	c := n.NewRemoteClient(t).WithToken(p.Token(writerClaims))
+	c.Want(200, "GET", "/databases", "")
+	n.Want(204, "PUT", "/admin/sso", fmt.Sprintf(`{"Issuer":%q,"ClientId":"other"}`, p.URL))
+	c.Want(403, "GET", "/databases", "")
+	n.Want(204, "PUT", "/admin/sso", fmt.Sprintf(`{"Issuer":%q,"ClientId":%q}`, p.URL, ssotest.ClientID))
+	p.Close()
+	c.Want(200, "GET", "/databases", "")
+}
+
 func TestSSO_CombinesMappingsAndLimitsOperators(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
@@ -81,7 +95,7 @@ func TestSSO_CombinesMappingsAndLimitsOperators(t *testing.T) {
 	operator := c.WithToken(p.Token(ssotest.Claims{"groups": "writers", "realm": ssotest.Claims{"roles": []string{"ops"}}}))
 	operator.Want(204, "PUT", mappingsPath, mapping("sub", "bob", "Operator"))
 	operator.Want(403, "PUT", mappingsPath, mapping("sub", "ada", "ClusterAdmin"))
-	operator.Want(403, "PUT", mappingsPath, mapping("sub", "ada", "ClusterNode"))
+	n.Want(400, "PUT", mappingsPath, mapping("sub", "ada", "ClusterNode"))
 	operator.Want(403, "PUT", mappingsPath, mapping("email", "root@example.com", "ValidUser"))
 	operator.Want(403, "DELETE", mappingsPath+"?claim=email&value=root@example.com", "")
 	n.Want(204, "DELETE", mappingsPath+"?claim=realm.roles&value=ops", "")

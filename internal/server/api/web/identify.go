@@ -139,9 +139,11 @@ func IsSameOrigin(r *http.Request) bool {
 // IsFromAllowedOrigin reports whether r comes from a page that Http.AllowedOrigins lists, and does not rely on
 // a certificate that the browser has presented by itself.
 func (env *Env) IsFromAllowedOrigin(r *Request) bool {
-	if !slices.Contains(env.Server.Config().AllowedOrigins, FirstValue(r.HTTP.Header["Origin"])) {
-		return false
-	}
-	_, hasToken := BearerToken(r.HTTP)
-	return hasToken || r.HTTP.TLS == nil || len(r.HTTP.TLS.PeerCertificates) == 0
+	return slices.Contains(env.Server.Config().AllowedOrigins, FirstValue(r.HTTP.Header["Origin"])) && !ReliesOnCertificate(r.HTTP)
+}
+
+// ReliesOnCertificate reports whether r comes with a client certificate and without a bearer token.
+func ReliesOnCertificate(r *http.Request) bool {
+	_, hasToken := BearerToken(r)
+	return !hasToken && r.TLS != nil && len(r.TLS.PeerCertificates) > 0
 }

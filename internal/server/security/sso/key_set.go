@@ -14,7 +14,8 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// Algorithms has only asymmetric signatures. With the others, whoever knows a client secret could sign.
+// Algorithms lists only asymmetric signatures, because any holder of the client secret could forge
+// a symmetric one.
 var Algorithms = []string{
 	oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA,
 }

@@ -24,6 +24,8 @@ func (m *Mapping) Validate() error {
 	switch {
 	case m.Claim == "" || m.Value == "" || max(len(m.Claim), len(m.Value)) > textBytesMax:
 		return fault.Errorf(fault.Invalid, "a mapping needs a claim and a value of 1 to %d bytes each", textBytesMax)
+	case m.Clearance == access.ClusterNode:
+		return fault.Errorf(fault.Invalid, "a mapping cannot have the clearance ClusterNode: use ValidUser, Operator or ClusterAdmin")
 	case m.Clearance != access.ValidUser && len(m.Databases) > 0:
 		return fault.Errorf(fault.Invalid, "only a ValidUser has access to single databases: other clearances cover all")
 	}

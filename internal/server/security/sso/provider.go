@@ -41,6 +41,15 @@ func NewProvider(c Config, transport http.RoundTripper, now func() time.Time) *P
 	return p
 }
 
+// InheritKeys gives a new provider the keys of the one that it replaces, if both trust the same issuer.
+// Tokens then stay valid until the first Refresh succeeds, but their audiences are checked again.
+func (p *Provider) InheritKeys(old *Provider) {
+	if p.Config.Issuer == old.Config.Issuer && p.Config.CertificateAuthority == old.Config.CertificateAuthority {
+		known := old.keys.Load()
+		p.keys.Store(&keySet{endpoint: known.endpoint, keys: known.keys})
+	}
+}
+
 // Refresh fetches the provider's endpoints and keys. Concurrent callers share a fetch that starts after
 // their calls. After an error, the previous keys stay in use.
 func (p *Provider) Refresh(ctx context.Context) error {
