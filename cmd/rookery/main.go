@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/admin"
+	_ "github.com/rookerydb/rookery/cmd/rookery/internal/avx512" // adjusts the detected processor features
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/data"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/demo"
