@@ -274,6 +274,9 @@ func (g *groupScope) bindKey(f *binding.Field) (_ binding.Field, ok bool) {
 	return g.inGroups(*f), g.sourceKey != nil || f.IsWholeDocument() && len(g.keys) > 0
 }
 
+// groupsLoadSource reports whether the rows are groups whose source alias names a loaded document.
+func (pl *planner) groupsLoadSource() bool { return pl.groups != nil && pl.groups.sourceKey != nil }
+
 // inGroups returns the field of a group that reads the same document as f does in the grouped rows.
 func (g *groupScope) inGroups(f binding.Field) binding.Field {
 	f.Slot = cmp.Or(f.Slot, g.sourceSlot)

@@ -46,7 +46,7 @@ func (pl *planner) planSelect(s *rql.Select) *selection {
 		sel := pl.planObject(s.Object)
 		sel.distinct = s.Distinct
 		return sel
-	case s.All || len(s.Items) == 1 && s.Items[0].Alias == "" && pl.isAlias(s.Items[0].Value):
+	case s.All, len(s.Items) == 1 && s.Items[0].Alias == "" && pl.isAlias(s.Items[0].Value) && !pl.groupsLoadSource():
 		return nil
 	}
 	sel := &selection{distinct: s.Distinct}

@@ -47,7 +47,7 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 // programs are cached by their text and parameter lists can be long.
 func (pl *planner) bindVariables(t *scriptText) {
 	source := "this"
-	if pl.groups != nil && pl.groups.sourceKey != nil {
+	if pl.groupsLoadSource() {
 		source = "arguments[" + strconv.Itoa(pl.groups.sourceSlot) + "]"
 	}
 	if isIdentifier(pl.scope.Alias) {

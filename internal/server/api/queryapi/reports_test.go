@@ -155,6 +155,8 @@ func TestReports_GroupByIDDeterminesTheSourceDocument(t *testing.T) {
 	n.Want(400, "POST", reportDatabase+"queries", reportRequest(companies+"select o.Total"))
 	f(companies+"order by c.Name select {N: c.Name}", `"Bolt" "Café Crashes"`)
 	f(companies+"order by c.Name select {N: c.Name + this.Count}", `"Bolt1" "Café Crashes2"`)
+	n.Want(200, "POST", reportDatabase+"queries", reportRequest(companies+"order by c.Name select c")).
+		WantField(t, "Bolt", "Results", 0, "c", "Name")
 	f(companies+"having N = 'Bolt' select c.Name as N", `"Bolt"`)
 	f(companies+"having c.Code[] = 'b' select c.Name", `"Bolt"`)
 	f(companies+"having exists(c.Missing) or c.Missing != 1 select c.Name", "")
