@@ -19,7 +19,7 @@ import (
 const chunkBytes = 256 << 10
 
 // truncateStepBytes is the amount that Close frees at a time. Freeing a large file at once can delay
-// the syncs of all other files for a second, if the file system discards the freed blocks.
+// the syncs of all other files for half a second, if the file system discards the freed blocks.
 const truncateStepBytes = 8 << 20
 
 // A Dir is a directory of temporary files. It is safe for concurrent use.

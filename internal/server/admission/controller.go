@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
@@ -75,7 +76,7 @@ type Controller struct {
 
 // New returns a Controller with empty queues.
 func New(o Options) *Controller {
-	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
+	o.Processors = cmp.Or(o.Processors, cores.Count())
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, memoryBytesDefault)
 	return &Controller{
 		options:       o,

@@ -1,8 +1,9 @@
 package backups
 
 import (
-	"runtime"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/cores"
 )
 
 const (
@@ -56,6 +57,5 @@ const nodeBytesPerRestore = 256 << 20
 // concurrentRestoresMax returns the number of restores that may run at once on a node with the given
 // memory. A restore keeps a core busy, so more restores than cores would only delay requests.
 func concurrentRestoresMax(memoryBytes int64) int64 {
-	cores := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
-	return max(2, min(memoryBytes/nodeBytesPerRestore, int64(cores)))
+	return max(2, min(memoryBytes/nodeBytesPerRestore, int64(cores.Count())))
 }

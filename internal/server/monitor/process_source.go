@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
@@ -53,7 +53,7 @@ func (p *processSource) updateRates(now time.Time, cpu CPUTimes) {
 			if p.cpuQuota == 0 {
 				p.cpuQuota = readCPUQuota(os.DirFS("/"))
 			}
-			available := seconds * min(p.cpuQuota, float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
+			available := seconds * min(p.cpuQuota, float64(cores.Count()))
 			used := (cpu.Process - p.cpu.Process).Seconds()
 			p.rates.AddValue(metrics.CPUUsedRatio, metrics.Labels{}, min(1, used/available))
 			p.rates.AddValue(metrics.CPUMachineRatio, metrics.Labels{"process"}, *process)

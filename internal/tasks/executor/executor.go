@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -59,7 +59,7 @@ type Executor struct {
 func New(o Options) *Executor {
 	return &Executor{
 		node: o.Node, now: o.Now, embeddings: o.Embeddings, failOnHints: o.FailOnHints,
-		workers: query.NewWorkers(min(runtime.GOMAXPROCS(0), runtime.NumCPU()) - 1),
+		workers: query.NewWorkers(cores.Count() - 1),
 	}
 }
 

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
@@ -90,7 +90,7 @@ func New(o Options) *Hub {
 	}
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	o.ConnectionsMax = cmp.Or(o.ConnectionsMax, ConnectionsDefault)
-	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
+	o.Processors = cmp.Or(o.Processors, cores.Count())
 	return &Hub{
 		opts: o, pacer: pacer{processors: o.Processors},
 		runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{}),

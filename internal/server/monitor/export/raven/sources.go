@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -36,7 +37,7 @@ func (e *Exporter) readNode(s *metrics.Snapshot) {
 	r.addTime(statStartedAt, o.StartedAt)
 	r.addInt(statProcessID, int64(os.Getpid()))
 	r.addInt(statProcessors, int64(runtime.NumCPU()))
-	r.addInt(statAssignedProcessors, int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
+	r.addInt(statAssignedProcessors, int64(cores.Count()))
 	r.addInt(statBackups, int64(o.RunningBackups()))
 	r.addInt(statBackupsMax, int64(o.Config.Backup.ConcurrentMax))
 	r.addString(statState, string(o.Cluster.Leadership().Role))
