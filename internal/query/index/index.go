@@ -213,6 +213,7 @@ func (x *Index) waitForWork(ctx context.Context) bool {
 	x.pacer.Wait(ctx)
 	select {
 	case <-x.wakeCh:
+		x.account.WaitForTurn(ctx, x.pacer)
 		return true
 	case <-x.idleTimer():
 		if err := x.releaseBuffers(); err != nil {

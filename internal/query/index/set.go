@@ -5,13 +5,13 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cores"
 	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/quarantine"
@@ -163,8 +163,8 @@ func Open(o Options) *Set {
 		inMemorySlots: make(chan struct{}, inMemoryBuildsMax),
 	}
 	txBytesMax := cmp.Or(o.Storage.MaxUnflushedBytes, sharedBytesMax)
-	slots := min(runtime.NumCPU(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
-	s.budget = pacing.NewBudget(slots, min(txBytesMax, sharedBytesMax))
+	slots := min(cores.Count(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
+	s.budget = pacing.NewBudget(slots, cores.Count()-1, min(txBytesMax, sharedBytesMax))
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

@@ -3,27 +3,32 @@ package pacing
 import (
 	"context"
 	"sync/atomic"
+	"time"
 )
 
 // A Budget keeps the memory of a database's indexes from growing with their number. It limits the
 // large batches that run at once, and the memory that all indexes retain between their batches. It
-// is safe for concurrent use.
+// also limits the postponed batches that run at once. It is safe for concurrent use.
 type Budget struct {
 	slots         chan struct{} // holds one element for each large batch
+	turns         chan struct{} // holds one element for each postponed batch
 	bytesMax      int64
 	retainedBytes atomic.Int64
 	indexBytes    atomic.Int64 // the total size of the indexes; see Account.Share
 }
 
-// NewBudget returns a Budget for the given number of large batches, and of retained bytes.
-func NewBudget(slots int, bytesMax int64) *Budget {
-	return &Budget{slots: make(chan struct{}, max(slots, slotsMin)), bytesMax: bytesMax}
+// NewBudget returns a Budget for the given number of large batches, of postponed batches, and of retained bytes.
+func NewBudget(slots, turns int, bytesMax int64) *Budget {
+	return &Budget{
+		slots: make(chan struct{}, max(slots, slotsMin)), turns: make(chan struct{}, max(turns, 1)), bytesMax: bytesMax,
+	}
 }
 
 // An Account is the part of a Budget that one index uses. It belongs to the indexing loop.
 type Account struct {
 	budget        *Budget
 	hasSlot       bool
+	hasTurn       bool
 	needsSlot     bool // the last batch has ended early for lack of a slot
 	mustWait      bool // the next step of the index cannot run without a slot
 	retainedBytes int64
@@ -74,8 +79,30 @@ func (a *Account) WaitForSlot(ctx context.Context, p *Pacer) {
 	}
 }
 
-// ReleaseSlot releases the account's slot, if it has one.
+// WaitForTurn keeps the postponed batches of many indexes, whose delays end together, from taking all cores from
+// the requests. It waits for at most turnWaitMax, and not while the index is queried or a caller waits for it.
+func (a *Account) WaitForTurn(ctx context.Context, p *Pacer) {
+	if !p.isPostponed.Load() || p.streakCommits == 0 || p.pollQueries() {
+		return
+	}
+	select {
+	case a.budget.turns <- struct{}{}:
+		a.hasTurn = true
+	case <-time.After(turnWaitMax):
+	case <-p.skipCh:
+		p.streakCommits = 0
+	case <-p.shortenCh:
+		p.lastQuery = time.Now()
+	case <-ctx.Done():
+	}
+}
+
+// ReleaseSlot releases the account's slot and its turn, if it has them.
 func (a *Account) ReleaseSlot() {
+	if a.hasTurn {
+		<-a.budget.turns
+		a.hasTurn = false
+	}
 	if a.hasSlot {
 		<-a.budget.slots
 		a.hasSlot = false

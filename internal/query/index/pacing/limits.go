@@ -26,6 +26,8 @@ const (
 	// and at most sustainedDelayMax. A query shortens the wait to delayPerIndex.
 	delayPerIndex     = 10 * time.Millisecond
 	sustainedDelayMax = 500 * time.Millisecond
+	// turnWaitMax limits the further delay of a postponed batch, because another one may be slow.
+	turnWaitMax = time.Second
 	// recentQueryTime is how long a query keeps the delay short, so that regular queries never wait
 	// for a postponed batch.
 	recentQueryTime = time.Second

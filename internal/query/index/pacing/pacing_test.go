@@ -43,9 +43,42 @@ func TestPacer_DelaysOnlySustainedWrites(t *testing.T) {
 	})
 }
 
+func TestAccount_RunsPostponedBatchesInTurn(t *testing.T) {
+	const ms = time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		budget := pacing.NewBudget(2, 1, 0)
+		postponed := func() *pacing.Pacer {
+			p := pacing.NewPacer()
+			for range 120 {
+				<-time.After(ms)
+				p.BeginBatch()
+				p.RecordCommit(12, 50)
+			}
+			p.Wait(t.Context())
+			return p
+		}
+		wantWait := func(name string, p *pacing.Pacer, want time.Duration, meanwhile func(*pacing.Pacer)) {
+			t.Helper()
+			defer time.AfterFunc(30*ms, func() { meanwhile(p) }).Stop()
+			start := time.Now()
+			budget.NewAccount().WaitForTurn(t.Context(), p)
+			if got := time.Since(start); got != want {
+				t.Errorf("%s: waited %v, want %v", name, got, want)
+			}
+		}
+		holder := budget.NewAccount()
+		holder.WaitForTurn(t.Context(), postponed())
+		wantWait("not postponed", pacing.NewPacer(), 0, func(*pacing.Pacer) {})
+		wantWait("behind a slow batch", postponed(), time.Second, func(*pacing.Pacer) {})
+		wantWait("waiting caller", postponed(), 30*ms, (*pacing.Pacer).SkipDelay)
+		wantWait("queried", postponed(), 30*ms, func(p *pacing.Pacer) { p.ShortenDelay() })
+		wantWait("next in turn", postponed(), 30*ms, func(*pacing.Pacer) { holder.ReleaseSlot() })
+	})
+}
+
 func TestAccount_WaitsForSlotOnlyAfterLackingOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		budget := pacing.NewBudget(2, 0)
+		budget := pacing.NewBudget(2, 1, 0)
 		a, b, c := budget.NewAccount(), budget.NewAccount(), budget.NewAccount()
 		if !a.TryAcquireSlot() || !b.TryAcquireSlot() {
 			t.Fatal("a free slot was refused")
@@ -65,7 +98,7 @@ func TestAccount_WaitsForSlotOnlyAfterLackingOne(t *testing.T) {
 }
 
 func TestAccount_RetainsShareOfExceededBudget(t *testing.T) {
-	budget := pacing.NewBudget(2, 100)
+	budget := pacing.NewBudget(2, 1, 100)
 	a, b := budget.NewAccount(), budget.NewAccount()
 	for i, step := range []struct {
 		account *pacing.Account
@@ -80,7 +113,7 @@ func TestAccount_RetainsShareOfExceededBudget(t *testing.T) {
 
 func TestAccount_StopsWaitingForAWaitingCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		budget := pacing.NewBudget(2, 0)
+		budget := pacing.NewBudget(2, 1, 0)
 		budget.NewAccount().TryAcquireSlot()
 		budget.NewAccount().TryAcquireSlot()
 		account, pacer := budget.NewAccount(), pacing.NewPacer()
@@ -95,7 +128,7 @@ func TestAccount_StopsWaitingForAWaitingCaller(t *testing.T) {
 
 func TestAccount_WaitsForRequiredSlotDespiteWaitingCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		budget := pacing.NewBudget(2, 0)
+		budget := pacing.NewBudget(2, 1, 0)
 		other, account, pacer := budget.NewAccount(), budget.NewAccount(), pacing.NewPacer()
 		other.TryAcquireSlot()
 		budget.NewAccount().TryAcquireSlot()
@@ -112,7 +145,7 @@ func TestAccount_WaitsForRequiredSlotDespiteWaitingCaller(t *testing.T) {
 }
 
 func TestAccount_LetsOneIndexExceedTheBudgetBesideIdleOnes(t *testing.T) {
-	budget := pacing.NewBudget(2, 100)
+	budget := pacing.NewBudget(2, 1, 100)
 	idle, build, secondBuild := budget.NewAccount(), budget.NewAccount(), budget.NewAccount()
 	if !idle.Retain(10, 3) || !build.Retain(150, 3) {
 		t.Error("the only busy index must release its memory")
@@ -123,7 +156,7 @@ func TestAccount_LetsOneIndexExceedTheBudgetBesideIdleOnes(t *testing.T) {
 }
 
 func TestAccount_SharesInProportionToSize(t *testing.T) {
-	budget := pacing.NewBudget(2, 100)
+	budget := pacing.NewBudget(2, 1, 100)
 	a, b := budget.NewAccount(), budget.NewAccount()
 	for i, step := range []struct {
 		account          *pacing.Account
