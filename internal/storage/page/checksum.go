@@ -47,8 +47,7 @@ func Verify(run []byte, no No) error {
 // checksum hashes run as if its MAC field were zero. run may be in read-only memory.
 func checksum(run []byte) uint64 {
 	if len(run) == SizeBytes {
-		var p [SizeBytes]byte // copying the page is cheaper than hashing it in pieces
-		copy(p[:], run)
+		p := [SizeBytes]byte(run) // copying the page is cheaper than hashing it in pieces
 		clear(p[macOff : macOff+macBytes])
 		return xxh3.Hash(p[:])
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
-	"sort"
 )
 
 // The posting list of a term is stored in blocks. Each block covers 8,192 consecutive row numbers
@@ -135,8 +134,13 @@ func blockHas(block []byte, offset uint16) bool {
 	if isBitmapBlock(block) {
 		return len(block) == 1 || block[offset/8]&(1<<(offset%8)) != 0
 	}
-	i := sort.Search(len(block)/2, func(i int) bool { return binary.LittleEndian.Uint16(block[2*i:]) >= offset })
-	return i < len(block)/2 && binary.LittleEndian.Uint16(block[2*i:]) == offset
+	// This binary search has no branch that depends on the data, and sort.Search would mispredict half of its steps.
+	first := 0
+	for n := len(block) / 2; n > 1; n -= n / 2 {
+		isAbove := (int(offset) - int(binary.LittleEndian.Uint16(block[2*(first+n/2):]))) >> 31 // all ones, or zero
+		first += n / 2 &^ isAbove
+	}
+	return len(block) > 0 && binary.LittleEndian.Uint16(block[2*first:]) == offset
 }
 
 // firstInBlock returns the first row of a stored block, relative to the start of the block.

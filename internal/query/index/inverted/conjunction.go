@@ -86,6 +86,12 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 			return s.filterByPostings(rows.list, f, f.appendEqualTerms(nil, equal.Value))
 		})
 	}
+	if or, ok := q.(Or); ok && rows.bits == nil && rows.count*len(or.Terms) <= s.probedRowsMax() {
+		p := planner{searcher: s}
+		if c := p.newEquality(q); c != nil && p.err == nil {
+			return s.filterByPostings(rows.list, c.field, c.terms)
+		}
+	}
 	if matches := newIDPredicate(q); matches != nil && rows.count <= s.probedRowsMax() {
 		return s.filterByRecords(rows, func(r *record) (bool, error) { return matches(trimItemSuffix(r.id)), nil })
 	}

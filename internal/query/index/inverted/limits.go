@@ -80,7 +80,7 @@ const (
 	// A compound is created only after demandSearchesMin searches, each of which would have saved
 	// demandCostMin scanned terms. demandsMax limits the missing compounds that a Tuner tracks.
 	demandSearchesMin = 16
-	demandCostMin     = 1000
+	demandCostMin     = 250
 	demandsMax        = 256
 
 	// columnsMax limits the columns of an index, because every write pays for each of them.

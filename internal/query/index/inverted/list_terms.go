@@ -1,7 +1,7 @@
 package inverted
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"iter"
@@ -70,14 +70,22 @@ func (r *Reader) FirstValues(ctx context.Context, field string) (hasNumbers bool
 	if f == nil || err != nil || f.Options.Indexing == entry.Search {
 		return false, nil, err
 	}
-	numbers := s.iterateTerms(fieldKey(f.number, []byte{markNumber}), fieldKey(f.number, []byte{markNumber + 1}), false)
-	hasNumbers = numbers.next()
-	it := s.iterateTerms(fieldKey(f.number, []byte{markText}), fieldKey(f.number, []byte{markText + 1}), false)
-	if it.next() {
-		text, _ := termText(nil, it.term)
-		texts = []string{string(text)}
+	// Every query without a total calls this, so it reads no postings, and seeks twice only if it must.
+	cursor, prefix := s.terms.Cursor(), fieldKey(f.number, []byte{markNumber})
+	hasNumbers = cursor.Seek(prefix) && bytes.HasPrefix(cursor.Key(), prefix)
+	prefix[fieldNumberBytes] = markText
+	if cursor.Valid() && bytes.Compare(cursor.Key(), prefix) < 0 {
+		cursor.Seek(prefix)
 	}
-	return hasNumbers, texts, cmp.Or(numbers.err, it.err)
+	if !cursor.Valid() || !bytes.HasPrefix(cursor.Key(), prefix) {
+		return hasNumbers, nil, cursor.Err()
+	}
+	key := cursor.Key()
+	if len(key) < len(prefix)+len(termEnd)+blockNumberBytes {
+		return false, nil, errMalformedTerm
+	}
+	text, _ := termText(nil, key[fieldNumberBytes:len(key)-blockNumberBytes])
+	return hasNumbers, []string{string(text)}, nil
 }
 
 // countBlockRows returns the number of rows in a stored block. Its length identifies its encoding:
