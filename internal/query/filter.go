@@ -236,13 +236,16 @@ func (r *Result) forEachPassingMatch(fn func(position int, row *Row) error) erro
 	if r.isSorted && r.plan.filter.precedesSort() {
 		clause = nil
 	}
+	if clause != nil {
+		r.Scanned = 0 // It may be that of the input of a grouping.
+	}
 	var current Row // declared here because the projector retains its address
-	position, scanned := -1, 0
+	position := -1
 	for row, err := range r.allMatches() {
 		if err != nil {
 			return err
 		}
-		if clause != nil && scanned == clause.limit {
+		if clause != nil && r.Scanned == int64(clause.limit) {
 			break
 		}
 		position++
@@ -250,8 +253,7 @@ func (r *Result) forEachPassingMatch(fn func(position int, row *Row) error) erro
 		current = row
 		ok, err := residual.test(&current)
 		if ok && clause != nil {
-			scanned++
-			r.Scanned = int64(scanned)
+			r.Scanned++
 			ok, err = clause.test(&current)
 		}
 		if err != nil {

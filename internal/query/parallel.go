@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -53,6 +54,43 @@ func (w *Workers) release(n int) {
 // A sinkFunc returns the function that receives the rows of one worker. Each row is the current one of
 // the worker's projector, and even its strings are valid only during the call.
 type sinkFunc func(worker *Result) (func(*Row) error, error)
+
+// VisitRows passes the rows of Rows to the functions that newSink returns, one for each worker. Only a query that
+// selects fields from a whole collection has several workers, which run concurrently. A sink must use the result
+// of its worker instead of r. It gets the rows of each Block in order, and they are valid only during the call.
+func (r *Result) VisitRows(newSink func(worker *Result) (func(*Row) error, error)) error {
+	if !r.onlySelectsFields() || !r.scansInBlocks() {
+		sink, err := newSink(r)
+		if err != nil {
+			return err
+		}
+		return forEachRow(r.Rows(), sink)
+	}
+	r.Returned = r.Total
+	return r.scanBlocks(nil, newSink)
+}
+
+// Block returns the position of the part of the rows that a worker of VisitRows is reading. The parts follow
+// each other in the order of Rows.
+func (r *Result) Block() uint32 { return r.block }
+
+// onlySelectsFields reports whether each document of a collection is a row, which depends on nothing else.
+func (r *Result) onlySelectsFields() bool {
+	p := r.plan
+	switch {
+	case p.lookup != nil, p.grouping != nil, p.testsRows(), r.isSorted, r.filtered != nil:
+		return false
+	case p.includes != nil, p.extras != nil, len(p.loads) > 0, r.IsPaged(), r.page.Start > 0:
+		return false
+	case p.selection == nil:
+		return true
+	}
+	return p.selection.program == nil && !slices.ContainsFunc(p.selection.columns, func(c column) bool {
+		_, isField := c.value.(*field)
+		_, isID := c.value.(documentID)
+		return !isField && !isID
+	})
+}
 
 // scanMatches passes each row that satisfies the residual condition and clause, which may be nil, to a
 // sink. It sets r.Scanned. r.Total must be the result of count.

@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -101,6 +105,70 @@ func TestSameAnswer_OneWorkerAndFour(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRun_FilterOnNoGroupsScansNothing(t *testing.T) {
+	t.Parallel()
+	d := newReportDatabase(t, rand.New(rand.NewPCG(1, 0)))
+	defer d.close(t)
+	p, err := planQuery(t, "from Orders filter Missing = 1 and Units = 1 group by Units select Units", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, workers := range []*query.Workers{nil, query.NewEagerWorkers(3)} {
+		if got, err := d.scanRows(t.Context(), p, workers); err != nil || !cmp.Equal(got, []string{"0 0"}) {
+			t.Errorf("got %q and %v, want no rows, and none scanned", got, err)
+		}
+	}
+}
+
+func TestVisitRows_BlocksHaveTheRowsInOrder(t *testing.T) {
+	t.Parallel()
+	d := newReportDatabase(t, rand.New(rand.NewPCG(1, 0)))
+	defer d.close(t)
+	db := d.queryDatabase()
+	db.Workers = query.NewEagerWorkers(3)
+	for text, isDivided := range map[string]bool{
+		"from Orders": true, "from Orders select id(), Price, Lines[].Units, Missing": true,
+		"from Orders limit 2, 100": false, "from Orders select distinct Company": false, "from Orders order by id() desc": false,
+		"from Orders filter Units > 1": false, "from Orders select Units + 1 as N": false,
+		"from Orders as o load o.Company as c select c.Name": false,
+	} {
+		p, err := planQuery(t, text, "")
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		var mu sync.Mutex
+		blocks := map[uint32][]string{}
+		newSink := func(worker *query.Result) (func(*query.Row) error, error) {
+			return func(row *query.Row) error {
+				text, err := worker.AppendRow(nil, row)
+				mu.Lock()
+				defer mu.Unlock()
+				blocks[worker.Block()] = append(blocks[worker.Block()], string(text))
+				return err
+			}, nil
+		}
+		err = d.env.View(func(tx *storage.ReadTx) error {
+			r, err := p.Run(t.Context(), tx, db, query.Page{Size: math.MaxInt32})
+			if err != nil {
+				return err
+			}
+			defer r.Close()
+			return r.VisitRows(newSink)
+		})
+		want, wantErr := d.scanRows(t.Context(), p, nil)
+		if err != nil || wantErr != nil || len(blocks) > 1 != isDivided {
+			t.Fatalf("%s: got %d blocks and the errors %v and %v, want several blocks: %t", text, len(blocks), err, wantErr, isDivided)
+		}
+		var got []string
+		for _, number := range slices.Sorted(maps.Keys(blocks)) {
+			got = append(got, blocks[number]...)
+		}
+		if diff := cmp.Diff(want[:len(want)-1], got); diff != "" {
+			t.Errorf("%s (-Rows +VisitRows):\n%s", text, diff)
+		}
+	}
 }
 
 // countdownContext is canceled after a number of calls of Err.

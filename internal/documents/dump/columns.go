@@ -116,7 +116,9 @@ func isLeaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len()
 type Columns struct {
 	names       []string
 	indexByName map[string]int // position of each column in names
+	isPlain     []bool         // for each column, whether its name is that of a top-level field, unchanged
 	path        [8]string      // a buffer
+	next        int            // see find
 
 	roundTrip *roundTripCheck // nil unless ObserveValues was called
 }
@@ -158,13 +160,29 @@ func (c *Columns) addField(v jsondoc.Value, path []string) error {
 	if !isLeaf(v) {
 		return c.addFields(v, path)
 	}
-	if column := formatColumn(path); !c.has(column) {
+	if _, ok := c.find(path, &c.next); !ok {
 		if len(c.names) == ColumnsMax {
 			return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 		}
-		c.add(strings.Clone(column))
+		c.add(strings.Clone(formatColumn(path)))
 	}
 	return nil
+}
+
+// find returns the position of the column for path. Most rows have their fields in the order of the
+// columns, so it first tries the position *next, and then advances that past the result.
+func (c *Columns) find(path []string, next *int) (index int, ok bool) {
+	if index = *next; index == len(c.names) {
+		index = 0
+	}
+	ok = len(path) == 1 && index < len(c.names) && c.isPlain[index] && c.names[index] == path[0]
+	if !ok {
+		index, ok = c.indexByName[formatColumn(path)]
+	}
+	if ok {
+		*next = index + 1
+	}
+	return index, ok
 }
 
 // HasIDColumns reports whether @id or @collection is a column.
@@ -200,6 +218,7 @@ func (c *Columns) add(column string) {
 	}
 	c.indexByName[column] = len(c.names)
 	c.names = append(c.names, column)
+	c.isPlain = append(c.isPlain, !needsSingleQuotes(column, true))
 }
 
 // Names returns the column names in header order. The caller must not modify the slice.

@@ -42,23 +42,36 @@ var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
 // ObserveValues inspects a document that will be written. Once it has seen all documents, a
 // CSVWriter with these columns writes a file that is read back without loss.
 func (c *Columns) ObserveValues(doc jsondoc.Doc) {
-	if c.needsValues() {
+	if c.NeedsValues() {
 		for name, value := range doc.Root().Fields() {
 			c.observeValue(value, append(c.path[:0], name))
 		}
 	}
 }
 
-// ObserveProperties is like ObserveValues, for a document in parts. It reports whether further documents can
-// make a difference.
-func (c *Columns) ObserveProperties(row []jsondoc.Property) bool {
-	for i := 0; i < len(row) && c.needsValues(); i++ {
+// ObserveProperties is like ObserveValues, for a document in parts.
+func (c *Columns) ObserveProperties(row []jsondoc.Property) {
+	for i := 0; i < len(row) && c.NeedsValues(); i++ {
 		c.observeValue(row[i].Value, append(c.path[:0], row[i].Name))
 	}
-	return c.needsValues()
 }
 
-func (c *Columns) needsValues() bool {
+// AddObservations has the effect of observing the documents that other, which has the same names, has seen.
+func (c *Columns) AddObservations(other *Columns) {
+	if !c.NeedsValues() || other.roundTrip == nil {
+		return
+	}
+	c.roundTrip.misread = other.roundTrip.misread
+	for i, typ := range other.roundTrip.types {
+		if typ != AutoType {
+			c.roundTrip.addType(i, typ)
+		}
+	}
+}
+
+// NeedsValues reports whether observing further documents can change the form of the file. If so, the
+// documents so far are written as if none had been observed.
+func (c *Columns) NeedsValues() bool {
 	if c.roundTrip == nil {
 		c.roundTrip = &roundTripCheck{types: make([]ColumnType, len(c.names))}
 		for _, name := range c.names {
@@ -83,13 +96,15 @@ func (c *Columns) observeValue(v jsondoc.Value, path []string) {
 			return
 		}
 	}
-	if i, ok := c.indexByName[formatColumn(path)]; ok && v.Kind() != jsondoc.Null {
-		check := c.roundTrip
-		typ := check.inferredType(v)
-		changesType := check.types[i] != AutoType && check.types[i] != typ
-		check.misread = check.misread || typ == Mixed || typ == Number && check.isCode[i] || changesType
-		check.types[i] = typ
+	if i, ok := c.find(path, &c.next); ok && v.Kind() != jsondoc.Null {
+		c.roundTrip.addType(i, c.roundTrip.inferredType(v))
 	}
+}
+
+func (c *roundTripCheck) addType(column int, typ ColumnType) {
+	changesType := c.types[column] != AutoType && c.types[column] != typ
+	c.misread = c.misread || typ == Mixed || typ == Number && c.isCode[column] || changesType
+	c.types[column] = typ
 }
 
 // inferredType returns the type of v if a reader would infer that type for any column of such

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
@@ -125,4 +126,23 @@ func TestCSV_HeadersWithPunctuationStayNames(t *testing.T) {
 		t.Errorf("got %q, want %q", &file, want)
 	}
 	wantTable(t, file.String(), options{}, doc, "")
+}
+
+func TestColumns_AddObservationsFindsMixedTypes(t *testing.T) {
+	t.Parallel()
+	observe := func(text string) *dump.Columns {
+		c, err := dump.NewColumns("A", "B")
+		doc, parseErr := jsondoc.Parse([]byte(text))
+		if err != nil || parseErr != nil {
+			t.Fatal(err, parseErr)
+		}
+		c.ObserveValues(doc)
+		return c
+	}
+	for other, isPlain := range map[string]bool{`{"A":2,"B":"x"}`: true, `{}`: true, `{"A":"x"}`: false, `{"B":"07"}`: false} {
+		c := observe(`{"A":1}`)
+		if c.AddObservations(observe(other)); c.NeedsValues() != isPlain {
+			t.Errorf("with %s, NeedsValues() = %t, want %t", other, c.NeedsValues(), isPlain)
+		}
+	}
 }

@@ -20,6 +20,7 @@ type CSVWriter struct {
 	isSpecial [256]bool // see needsQuotes
 	cells     [][]byte  // cells of the current row
 	path      [8]string // a buffer
+	next      int       // see Columns.find
 	// isString records which cells of the current row are strings, and therefore get quotes. It is
 	// nil unless the file needs quotes around every string, to keep a reader from inferring another
 	// type for it.
@@ -35,6 +36,7 @@ type CSVOptions struct {
 	Columns     *Columns    // at least one; must not be modified afterwards
 	Delimiter   byte        // 0 means a comma
 	Compression Compression // AnyCompression means Plain
+	OmitHeader  bool        // the rows are a part of a file
 }
 
 // NewCSVWriter returns a writer that starts with the header row. The error is an *OptionError.
@@ -65,7 +67,9 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 	if opts.Columns.mustQuoteAllStrings() {
 		c.isString = slices.Repeat([]bool{true}, len(header))
 	}
-	c.appendRow()
+	if !opts.OmitHeader {
+		c.appendRow()
+	}
 	return c, nil
 }
 
@@ -109,9 +113,11 @@ func (c *CSVWriter) endRow() error {
 	if c.out.err != nil {
 		return c.out.err
 	}
-	if i, ok := c.columns.indexByName[collectionName]; ok && len(c.cells[i]) == 0 && c.hasID {
-		c.cells[i] = append(c.cells[i], emptyCollection...)
-		c.markString(i)
+	if c.hasID {
+		if i, ok := c.columns.indexByName[collectionName]; ok && len(c.cells[i]) == 0 {
+			c.cells[i] = append(c.cells[i], emptyCollection...)
+			c.markString(i)
+		}
 	}
 	c.appendRow()
 	c.count++
@@ -133,7 +139,7 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 		}
 		return
 	}
-	if i, ok := c.columns.indexByName[formatColumn(path)]; ok {
+	if i, ok := c.columns.find(path, &c.next); ok {
 		if c.cells[i] = c.appendCell(c.cells[i], v); v.Kind() == jsondoc.String {
 			c.markString(i)
 		}

@@ -22,3 +22,6 @@ const (
 
 // termsMax limits the terms of a field in one response.
 const termsMax = 65_536
+
+// csvDraftBytesMax limits the temporary storage of one CSV export. A larger file takes a second pass.
+const csvDraftBytesMax = 1 << 30

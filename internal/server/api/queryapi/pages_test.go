@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
@@ -55,4 +56,32 @@ func TestStreams_CSVIsSameForSmallAndLargeDocuments(t *testing.T) {
 	if diff := cmp.Diff(export(0), export(20_000)); diff != "" {
 		t.Errorf("CSV files (-small +large):\n%s", diff)
 	}
+}
+
+// The collection is large enough for several workers, and only one of them sees its last document.
+func TestStreams_CSVOfLargeCollectionHasOneFormAndOrder(t *testing.T) {
+	t.Parallel()
+	tiertest.Medium(t)
+	const count = 10 * 2048
+	n := apitest.Start(t)
+	var commands []string
+	var plain, quoted strings.Builder
+	for i := range count {
+		commands = append(commands, fmt.Sprintf(`{"Type":"PUT","Id":"i/%d","Document":{"N":%[1]d,"S":"x","@metadata":{"@collection":"Items"}}}`, i))
+		fmt.Fprintf(&plain, "%d,x\n", i)
+		fmt.Fprintf(&quoted, "%d,\"x\"\n", i)
+	}
+	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+"]}")
+	wantCSV := func(want string) {
+		t.Helper()
+		for _, source := range []string{"queries?query=from+Items+select+N,S", "queries?query=from+Items", "docs?fromEtag=0"} {
+			got := n.Want(http.StatusOK, "GET", "/databases/db1/streams/"+source+"&format=csv&field=N&field=S", "").Body
+			if got != want {
+				t.Errorf("%s: got %d bytes that begin with %.20q, want %d that begin with %.20q", source, len(got), got, len(want), want)
+			}
+		}
+	}
+	wantCSV("N,S\n" + plain.String())
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?collection=Items&id=last", `{"N":"y","S":"z"}`)
+	wantCSV(`"N","S"` + "\n" + quoted.String() + `"y","z"` + "\n")
 }

@@ -1,8 +1,6 @@
 package queryapi
 
 import (
-	"errors"
-
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/dump"
@@ -18,9 +16,9 @@ import (
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
 // the number of rows. Of the metadata, only @id and @collection become columns.
 //
-// If the "field" parameters name the columns, the first pass only examines the values in them, to
-// decide which strings need quotes. If the columns are named and the output is for a spreadsheet,
-// there is no first pass.
+// If the "field" parameters name the columns, the first pass examines the values in them, to decide
+// which strings need quotes. It also writes a csvDraft, which usually saves the second pass. If the
+// columns are named and the output is for a spreadsheet, there is no first pass.
 func writeCSV(r *web.Request, forEach func(*csvPass) error) error {
 	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {
@@ -40,8 +38,8 @@ func writeCSV(r *web.Request, forEach func(*csvPass) error) error {
 		if columns, err = dump.NewColumns(names...); err != nil || len(names) == 0 {
 			return err
 		}
-	} else if spreadsheet == nil {
-		if err := forEach(pass.startObserving(columns)); err != nil && !errors.Is(err, errPassComplete) {
+	} else if spreadsheet == nil && columns.NeedsValues() {
+		if isSent, err := sendDraft(r, columns, forEach); isSent || err != nil {
 			return err
 		}
 	}
@@ -65,8 +63,6 @@ func writeCSV(r *web.Request, forEach func(*csvPass) error) error {
 	return out.Close()
 }
 
-var errPassComplete = errors.New("the remaining rows cannot change the form of the file")
-
 // A csvPass receives the rows of a CSV file.
 type csvPass struct {
 	request  *web.Request
@@ -75,6 +71,7 @@ type csvPass struct {
 	addDocument   func(jsondoc.Doc) error
 	addProperties func([]jsondoc.Property) error // is faster; nil if the pass needs whole rows
 	needsIDs      bool
+	draft         *csvDraft // set in the pass that writes it
 
 	parser       jsondoc.Parser
 	text, parsed []byte
@@ -87,21 +84,6 @@ func (p *csvPass) start(c *dump.Columns, addDocument func(jsondoc.Doc) error, ad
 		p.addProperties = nil
 	}
 	return p
-}
-
-// startObserving starts the pass that decides whether strings need quotes, so that an import reads them as strings
-// again. That can depend on all values of the columns.
-func (p *csvPass) startObserving(c *dump.Columns) *csvPass {
-	addDocument := func(doc jsondoc.Doc) error {
-		c.ObserveValues(doc)
-		return nil
-	}
-	return p.start(c, addDocument, func(row []jsondoc.Property) error {
-		if !c.ObserveProperties(row) {
-			return errPassComplete
-		}
-		return nil
-	})
 }
 
 // addJSON adds a row from its text.
@@ -121,6 +103,9 @@ func (p *csvPass) addResults(v executor.View) error {
 	result, err := v.Run()
 	if err != nil {
 		return err
+	}
+	if p.draft != nil {
+		return result.VisitRows(p.draft.newSink)
 	}
 	var row query.Row // escapes, so all rows share it
 	for row, err = range result.Rows() {
