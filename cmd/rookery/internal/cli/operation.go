@@ -38,6 +38,9 @@ const StatusInProgress = "InProgress"
 // ErrCanceled reports that an operation was canceled.
 var ErrCanceled = errors.New("canceled")
 
+// ErrFailed reports that an operation has failed after it started.
+var ErrFailed = errors.New("failed")
+
 // OperationState is the server's report on an operation.
 type OperationState struct {
 	Status   string
@@ -119,7 +122,7 @@ func (o Operation) poll(ctx context.Context, idParams url.Values, progress *Prog
 	}
 	var failure struct{ Message string }
 	_ = json.Unmarshal(state.Result, &failure) // The operation has failed even if the result has no message.
-	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failure.Message))
+	return true, fmt.Errorf("the %s %w: %s", o.Name, ErrFailed, OneLine(failure.Message))
 }
 
 // Cancel asks the server to cancel an operation. The query parameters in idParams contain the

@@ -2,6 +2,7 @@ package data
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -160,6 +161,9 @@ func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, shown []quer
 		Hints []queryHint
 	}
 	err := o.Run(cmd, &result)
+	if errors.Is(err, cli.ErrFailed) || errors.Is(err, cli.ErrCanceled) {
+		cli.Notef(cmd, "warning: the %s is incomplete, and any documents that it has %s stay %[2]s", o.Name, pastVerb)
+	}
 	wasShown := func(hint queryHint) bool { return slices.Contains(shown, hint) }
 	printHints(cli.TerminalSafe(cmd.ErrOrStderr()), slices.DeleteFunc(result.Hints, wasShown))
 	return cli.PrintIfOK(cmd, err, "Documents %s: %d.", pastVerb, result.Total)

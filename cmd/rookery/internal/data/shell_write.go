@@ -29,7 +29,9 @@ func (s *shell) patchByQuery(text string) error {
 	}
 	if first := preview.Patched; first != nil {
 		first.printScriptOutput(s.cmd)
-		cli.Notef(s.cmd, "The script runs on every match. This is its effect on the first match:")
+		var original documentVersion
+		_ = json.Unmarshal(first.OriginalDocument, &original) // The ID is only shown.
+		cli.Notef(s.cmd, "The script runs on every match. This is its effect on the first, %q:", original.Metadata.ID)
 		s.showChanges(first.OriginalDocument, first.ModifiedDocument)
 		for _, action := range first.Debug.Actions {
 			cli.Notef(s.cmd, "calls %s with %s", action.Name, action.Arguments)
@@ -122,7 +124,7 @@ func (s *shell) putDocument(argument string) error {
 		return err
 	}
 	id, err = storeDocument(s.cmd, s.db, id, doc, &version.Metadata.ChangeVector)
-	return cli.PrintIfOK(s.cmd, err, "Document %q saved.", id)
+	return cli.PrintIfOK(s.cmd, explainConflict(err), "Document %q saved.", id)
 }
 
 // deleteDocuments runs .delete, whose argument is one ID or a query.
@@ -151,7 +153,15 @@ func (s *shell) deleteVersions(versions ...documentVersion) error {
 	for _, v := range versions {
 		commands = append(commands, cli.Object{"Type": "DELETE", "Id": v.Metadata.ID, "ChangeVector": v.Metadata.ChangeVector})
 	}
-	return s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil)
+	return explainConflict(s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil))
+}
+
+// explainConflict says what an outdated change vector means to a user, who has not given one.
+func explainConflict(err error) error {
+	if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.IsException("Concurrency") {
+		return fmt.Errorf("nothing was changed, because a document was written after the preview: %w", err)
+	}
+	return err
 }
 
 // cutID splits the argument of a dot command after its first word, which may be in quotes.

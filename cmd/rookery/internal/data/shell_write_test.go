@@ -19,7 +19,7 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 	for _, step := range []struct{ input, preview, want string }{
 		{`.put "a b" {"N": 1, "@metadata": {"@collection": "Wrens"}}`, "+ N: 1\n", "a b,1"},
 		{`.put 'a b' {"N": 2};`, "- N: 1\n+ N: 2\n", "a b,2"},
-		{".param n=3\nfrom Wrens update {\nthis.N += $n;\nthis.N++;\n};", "match:\n- N: 2\n+ N: 6\n", "a b,6"},
+		{".param n=3\nfrom Wrens update {\nthis.N += $n;\nthis.N++;\n};", "the first, \"a b\":\n- N: 2\n+ N: 6\n", "a b,6"},
 		{`from Wrens update { del("herons/1") }`, `calls del with ["herons/1"`, "a b,6"},
 		{`.put wrens| {"N": 7, "@metadata": {"@collection": "Wrens"}}`, "+ N: 7\n", "a b,6\nwrens/1,7"},
 		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,7"},
@@ -39,5 +39,16 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 		if _, _, err := program.Run(t, input, "shell", url, "--yes"); err == nil {
 			t.Errorf("%s succeeded", input)
 		}
+	}
+}
+
+func TestShell_SaysThatAFailedPatchIsNotUndone(t *testing.T) {
+	t.Parallel()
+	const input = `.put wrens/1 {"N": 1, "@metadata": {"@collection": "Wrens"}}
+.put wrens/2 {"N": 2, "@metadata": {"@collection": "Wrens"}}
+from Wrens update { if (this.N++ == 2) throw "no" }`
+	_, shown, err := program.Run(t, input, "shell", clitest.StartSample(t), "--yes")
+	if want := "any documents that it has patched stay patched"; err == nil || !strings.Contains(shown, want) {
+		t.Errorf("shell = %q, %v, want an error and the warning %q", shown, err, want)
 	}
 }
