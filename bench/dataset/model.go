@@ -21,6 +21,7 @@ type Row struct {
 	Number      int
 	Revision    int
 	CompanyName string
+	Place       string
 	Country     string
 	Count       int
 	Sum         float64
@@ -115,11 +116,17 @@ func (m *Model) checkPageLocked(q Query, got []Row, want []singleValues) error {
 			return fmt.Errorf("result %d: order %d belongs at another position", i, row.Number)
 		case q.Output == Projection && row.CompanyName != companyName(o.Values[Company]):
 			return fmt.Errorf("result %d: order %d has the wrong company %q", i, row.Number, row.CompanyName)
+		case q.Output == Computed && !row.isComputedFrom(o.Values):
+			return fmt.Errorf("result %d: order %d has the wrong sum %v or place %q", i, row.Number, row.Sum, row.Place)
 		case q.Output != Projection && row.Revision != o.Revision:
 			return fmt.Errorf("result %d: order %d has revision %d, want %d", i, row.Number, row.Revision, o.Revision)
 		}
 	}
 	return nil
+}
+
+func (r Row) isComputedFrom(v singleValues) bool {
+	return int(math.Round(100*r.Sum)) == v[Total]+v[Freight] && r.Place == Country.Format(v[Country])+"-"+PostalCode.Format(v[PostalCode])
 }
 
 func checkFacet(rows []Row, matches []singleValues) error {

@@ -50,6 +50,7 @@ func Shapes() []Shape {
 		{Name: "in", Where: where{{Company, In, 100}}, OrderBy: newest},
 		{Name: "or", Where: where{equal(Company), equal(Employee)}, Or: true, OrderBy: newest},
 		{Name: "load", Where: where{equal(Employee)}, OrderBy: newest, Output: Projection},
+		{Name: "computed", Where: where{equal(Employee)}, OrderBy: newest, Output: Computed},
 	}
 }
 
@@ -98,6 +99,7 @@ type Output int
 const (
 	Page       Output = iota // whole orders
 	Projection               // a page with Number, and CompanyName from the company's document
+	Computed                 // a page with Number, Revision, the Sum of Total and Freight, and Place: Country-PostalCode
 	Stream                   // whole orders, too many for one response
 	Count                    // the number of matches
 	Facet                    // for each Country, the Count of matches and the Sum of their Total
@@ -106,7 +108,7 @@ const (
 // Limit returns the maximum number of orders that the query returns.
 func (s *Shape) Limit() int {
 	switch s.Output {
-	case Page, Projection:
+	case Page, Projection, Computed:
 		return 25
 	case Stream:
 		return 100_000

@@ -207,6 +207,14 @@ func (c *mongoApplicationConn) openCursor(ctx context.Context, q dataset.Query) 
 	case dataset.Page, dataset.Stream:
 		page := options.Find().SetSort(mongoKeys(q.OrderBy)).SetSkip(int64(q.Skip)).SetLimit(int64(q.Limit()))
 		return c.orders.Find(ctx, filter, page.SetHint(hint))
+	case dataset.Computed:
+		pipeline = append(pipeline,
+			bson.M{"$sort": mongoKeys(q.OrderBy)},
+			bson.M{"$limit": q.Limit()},
+			bson.M{"$project": bson.M{
+				"Number": 1, "Revision": 1,
+				"Sum": bson.M{"$add": bson.A{"$Total", "$Freight"}}, "Place": bson.M{"$concat": bson.A{"$Country", "-", "$PostalCode"}},
+			}})
 	case dataset.Count:
 		pipeline = append(pipeline, bson.M{"$count": "Count"})
 	case dataset.Facet:

@@ -232,6 +232,10 @@ func sqlQuery(q dataset.Query) (string, [][]byte) {
 	case dataset.Projection:
 		const name = "(select c.doc->'Name' from {db}.companies c where c.id = o.doc->>'Company')"
 		return "select json_build_object('Number', doc->'Number', 'CompanyName', " + name + ") from (" + page + ") o", params
+	case dataset.Computed:
+		const object = `'Number', doc->'Number', 'Revision', doc->'Revision', 'Sum', (doc->'Total')::numeric + (doc->'Freight')::numeric,
+			'Place', (doc->>'Country') || '-' || (doc->>'PostalCode')`
+		return "select json_build_object(" + object + ") from (" + page + ") o", params
 	default:
 		return page, params
 	}

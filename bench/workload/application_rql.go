@@ -58,6 +58,9 @@ func newQueryRequest(q dataset.Query, dynamic bool) queryRequest {
 	if q.Output == dataset.Projection {
 		r.Query += " load o.Company as c select { Number: o.Number, CompanyName: c.Name }"
 	}
+	if q.Output == dataset.Computed {
+		r.Query += " select { Number: o.Number, Revision: o.Revision, Sum: o.Total + o.Freight, Place: o.Country + '-' + o.PostalCode }"
+	}
 	r.Query += fmt.Sprintf(" limit %d, %d", q.Skip, q.Limit())
 	return r
 }
