@@ -38,4 +38,7 @@ func (r *Result) AppendProperties(dst []jsondoc.Property, row *Row) (_ []jsondoc
 }
 
 // IsProjection reports whether the query has a select clause.
-func (r *Result) IsProjection() bool { return r.plan.selection != nil }
+func (p *Plan) IsProjection() bool { return p.selection != nil }
+
+// IsProjection is Plan.IsProjection for the plan of r.
+func (r *Result) IsProjection() bool { return r.plan.IsProjection() }

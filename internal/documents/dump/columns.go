@@ -115,7 +115,7 @@ func isLeaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len()
 // empty list.
 type Columns struct {
 	names       []string
-	indexByName map[string]int // position of each column in names
+	indexByName map[string]int // position of each column in names; also has aliases
 	isPlain     []bool         // for each column, whether its name is that of a top-level field, unchanged
 	path        [8]string      // a buffer
 	next        int            // see find
@@ -219,6 +219,32 @@ func (c *Columns) add(column string) {
 	c.indexByName[column] = len(c.names)
 	c.names = append(c.names, column)
 	c.isPlain = append(c.isPlain, !needsSingleQuotes(column, true))
+}
+
+// AliasIDFunction makes a column named id() hold the ID of the document, as it does in a select clause.
+func (c *Columns) AliasIDFunction() {
+	if i, ok := c.indexByName["id()"]; ok && !c.has(idName) {
+		c.indexByName[idName] = i
+	}
+}
+
+// AliasJoinedNames makes a column such as A.B.C also hold the field C of a property named "A.B", or a property
+// named "A.B.C". A select clause gives such names to the paths that it selects.
+func (c *Columns) AliasJoinedNames() {
+	for i, column := range c.names {
+		path, _ := parseColumn(column) // It is the result of formatColumn.
+		for n := 2; n <= len(path) && path[0] != metadataName; n++ {
+			if alias := formatColumn(append([]string{strings.Join(path[:n], ".")}, path[n:]...)); !c.has(alias) {
+				c.indexByName[alias] = i
+			}
+		}
+	}
+}
+
+// Clone returns the same columns without their observations, for use on another goroutine. No columns may be
+// added to either list afterwards.
+func (c *Columns) Clone() *Columns {
+	return &Columns{names: c.names, indexByName: c.indexByName, isPlain: c.isPlain}
 }
 
 // Names returns the column names in header order. The caller must not modify the slice.

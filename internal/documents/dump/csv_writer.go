@@ -134,17 +134,18 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 		for name, value := range v.Fields() {
 			c.fill(value, append(path, name))
 		}
-		if i, ok := c.columns.objectColumn(path, v); ok {
+		if i, ok := c.columns.objectColumn(path, v); ok && len(c.cells[i]) == 0 {
 			c.cells[i], c.omitted = v.AppendJSON(c.cells[i]), omittedBefore
 		}
 		return
 	}
-	if i, ok := c.columns.find(path, &c.next); ok {
+	switch i, ok := c.columns.find(path, &c.next); {
+	case !ok:
+		c.omitted++
+	case len(c.cells[i]) == 0: // An alias of the column may have filled it.
 		if c.cells[i] = c.appendCell(c.cells[i], v); v.Kind() == jsondoc.String {
 			c.markString(i)
 		}
-	} else {
-		c.omitted++
 	}
 }
 

@@ -88,7 +88,7 @@ func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 func (s *SpreadsheetWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
 		childPath := append(path, name)
-		if i, ok := s.columns.indexByName[formatColumn(childPath)]; ok {
+		if i, ok := s.columns.indexByName[formatColumn(childPath)]; ok && len(s.cells[i]) == 0 {
 			s.cells[i] = s.appendCell(s.cells[i], value)
 		}
 		if !isLeaf(value) {

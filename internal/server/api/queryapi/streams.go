@@ -80,7 +80,7 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 			docs = render.SkipTake(store.ScanSince(tx, int64(fromEtag), pins), q.Start, size)
 		}
 		if format == streamCSV {
-			return writeCSV(r, func(pass *csvPass) error {
+			return writeCSV(r, nil, func(pass *csvPass) error {
 				for doc, err := range docs {
 					if err == nil {
 						err = pass.addJSON(doc.AppendJSON(nil))
@@ -141,7 +141,7 @@ func (h *handler) streamQuery(r *web.Request, req executor.Request) error {
 	start := h.now()
 	return withQueryView(r, q, func(v executor.View) error {
 		if format == streamCSV {
-			return writeCSV(r, func(pass *csvPass) error { return pass.addResults(v) })
+			return writeCSV(r, q.Plan, func(pass *csvPass) error { return pass.addResults(v) })
 		}
 		result, err := v.Run()
 		if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// writeCSV writes the response as CSV. forEach must add every row to its argument.
+// writeCSV writes the response as CSV. forEach must add every row to its argument. plan is nil if the
+// rows are not those of a query.
 //
 // forEach may be called twice. The header precedes the rows, but the columns are not known until
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
@@ -19,10 +20,15 @@ import (
 // If the "field" parameters name the columns, the first pass examines the values in them, to decide
 // which strings need quotes. It also writes a csvDraft, which usually saves the second pass. If the
 // columns are named and the output is for a spreadsheet, there is no first pass.
-func writeCSV(r *web.Request, forEach func(*csvPass) error) error {
+func writeCSV(r *web.Request, plan *query.Plan, forEach func(*csvPass) error) error {
 	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {
 		return err
+	}
+	if plan != nil {
+		if columns.AliasIDFunction(); plan.IsProjection() {
+			columns.AliasJoinedNames()
+		}
 	}
 	spreadsheet, err := render.ReadSpreadsheetOptions(r, true)
 	if err != nil {

@@ -20,7 +20,7 @@ var errDraftUseless = errors.New("the strings of the file need quotes")
 // Whether they do is known only after the last row.
 type csvDraft struct {
 	request     *web.Request
-	names       []string
+	columns     *dump.Columns
 	parts       []*csvDraftPart // one for each worker
 	bytes       atomic.Int64
 	isAbandoned atomic.Bool // the rows are too large, and are only observed
@@ -44,7 +44,7 @@ type csvDraftBlock struct {
 
 // sendDraft makes columns observe the rows, and sends the file unless that takes a second pass.
 func sendDraft(r *web.Request, columns *dump.Columns, forEach func(*csvPass) error) (isSent bool, err error) {
-	d := &csvDraft{request: r, names: columns.Names()}
+	d := &csvDraft{request: r, columns: columns}
 	defer d.close()
 	first, err := d.addPart()
 	if err != nil {
@@ -91,9 +91,7 @@ func (d *csvDraft) addPart() (_ *csvDraftPart, err error) {
 	p := &csvDraftPart{csvPass: csvPass{request: d.request, reserved: d.request.Memory().NewReservation(), draft: d}}
 	p.blocks = []csvDraftBlock{{text: &p.text}}
 	d.parts = append(d.parts, p)
-	if p.columns, err = dump.NewColumns(d.names...); err != nil {
-		return nil, err
-	}
+	p.columns = d.columns.Clone()
 	if p.writer, err = dump.NewCSVWriter(p, dump.CSVOptions{Columns: p.columns, OmitHeader: true}); err != nil {
 		return nil, err
 	}

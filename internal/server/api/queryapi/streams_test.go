@@ -69,6 +69,27 @@ func TestStreams_SelectAndFormatDocuments(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", streamsPath+"/docs?format=xml", "").WantError(t, "BadRequestException", "jsonl")
 }
 
+func TestStreams_CSVColumnsCanBeNamedAsInSelect(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const user = `{"Of":{"City":"Bern","At":{"X":1}},"Of.City":"other","Tags":[{"N":2}],"@metadata":{"@collection":"Users"}}`
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", user)
+	for _, c := range []struct{ query, fields, want string }{
+		{"", "Of.City,id()", "Bern,a"},
+		{"select Of.City, Of.At", "Of.City,Of.At.X,id()", "Bern,1,a"},
+		{"select id(), Of, Of.City, Tags[0].N", "Of.City,id(),Tags[0].N", "Bern,a,2"},
+		{"group by Of.At.X select Of.At.X, count()", "Of.At.X,Count", "1,1"},
+	} {
+		for _, isSpreadsheet := range []string{"false", "true"} {
+			params := url.Values{"query": {"from Users " + c.query}, "field": strings.Split(c.fields, ","), "spreadsheet": {isSpreadsheet}}
+			file := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&"+params.Encode(), "").Body
+			if _, got, _ := strings.Cut(strings.ReplaceAll(file, `"`, ""), "\n"); strings.TrimSpace(got) != c.want {
+				t.Errorf("%v: got %q, want the row %q", params, file, c.want)
+			}
+		}
+	}
+}
+
 func TestStreams_WriteQueryResultsAsCSV(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
