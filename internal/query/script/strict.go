@@ -68,7 +68,7 @@ func (rn *run) printDocument(this lib.TJSValue) ([]byte, error) {
 	p := printer{rn: rn, strict: rn.in.Strict}
 	text, err := p.print(this)
 	if e, ok := errors.AsType[*valueError](err); ok {
-		return nil, fault.Errorf(fault.Invalid, "the patch was not applied: in document %q, %v", rn.in.ID, e)
+		return nil, fault.Errorf(fault.Invalid, "document %q was not patched: %v", rn.in.ID, e)
 	}
 	return text, err
 }

@@ -24,7 +24,7 @@ func TestRun_StrictRejectsValuesWithoutJSONForm(t *testing.T) {
 			t.Errorf("%s: got %v, want an error with %q", source, err, want)
 		}
 	}
-	f(`this.N -= this.Fee`, `in document "a/1", N is NaN`)
+	f(`this.N -= this.Fee`, `document "a/1" was not patched: N is NaN`)
 	f(`this.Views++`, `?? 0`)
 	f(`this.N /= 0`, `N is Infinity`)
 	f(`this.Big *= -10`, `Big is -Infinity`)
