@@ -20,12 +20,15 @@ type ordering struct {
 	path     fieldpath.Path // empty to sort by ID
 	sortType rql.OrderType
 	desc     bool
+	// A date and its midnight are equal, so a later ordering must decide between them.
+	sortsMidnightAsDate bool
 }
 
 func newOrderings(q *rql.Query) orderings {
 	var list orderings
-	for _, item := range q.OrderBy {
+	for i, item := range q.OrderBy {
 		o := ordering{sortType: item.As, desc: item.Desc}
+		o.sortsMidnightAsDate = i < len(q.OrderBy)-1 && item.As != rql.OrderAlphaNumeric
 		if path, ok := item.By.(*rql.Path); ok {
 			o.path = fieldpath.Parse(strings.TrimPrefix(path.Text(), q.From.Alias+"."))
 		}
@@ -82,6 +85,9 @@ func (o ordering) text(r row) (text string, ok bool) {
 		text, ok = condition.Text(v)
 		return !ok
 	})
+	if o.sortsMidnightAsDate && len(text) == len("2006-01-02t00:00:00.0000000z") {
+		text = strings.TrimSuffix(text, "t00:00:00.0000000z")
+	}
 	return text, ok
 }
 
