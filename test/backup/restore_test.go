@@ -49,7 +49,9 @@ type shop struct {
 func newShop(n *testNode, name, folder, backupType string, record, definition object) *shop {
 	n.t.Helper()
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
-	n.createDatabase(name, 1, mergeInto(decode[object](n.t, backuptest.Record), record))
+	// Without a topology, a cluster would choose another node while n is slow to respond.
+	onThisNode := object{"Topology": object{"Members": []string{n.Server.Cluster().Tag()}}}
+	n.createDatabase(name, 1, mergeInto(mergeInto(decode[object](n.t, backuptest.Record), onThisNode), record))
 	backuptest.Fill(n.t, n.db(name), s.rng)
 	n.mustRequest("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plaintextMarker})
 	s.applyRandomChanges()
