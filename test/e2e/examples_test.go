@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/server/security/sso/ssotest"
 )
 
 // skippedExamples maps a substring of each skipped example to the reason for skipping it.
@@ -19,6 +21,8 @@ var skippedExamples = map[string]string{
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
 	"cert acme":              "needs a certificate authority; the tests in acme_test.go run it",
 	"operation kill-query":   "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
+	"rookery login":          "needs a person at a browser; studio/ui/test/sso.test.mjs runs it",
+	"rookery logout":         "needs a login; studio/ui/test/sso.test.mjs runs it",
 }
 
 // longRunningExample matches the examples that run until they are interrupted.
@@ -122,6 +126,9 @@ lines:
 			}
 		}
 		rewritten := replacer.Replace(line)
+		if issuer := "https://id.example.com"; strings.Contains(line, issuer) {
+			rewritten = strings.Replace(rewritten, issuer, ssotest.Start(t).URL, 1)
+		}
 		if strings.Count(rewritten, "://") != strings.Count(rewritten, "://127.0.0.1:") {
 			t.Fatalf("%s: the example has a URL that this test does not map to one of its servers", line)
 		}
@@ -167,7 +174,8 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spareURLOrPID strin
 	}
 	switch {
 	case strings.Contains(text, "https://localhost"):
-		url = startCommand(t, binaryCommand(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).URL
+		const allowProvider = "--Outgoing.AllowLoopback=true"
+		url = startCommand(t, binaryCommand(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data, allowProvider)).URL
 		for _, name := range []string{"admin.pfx", "ca.pem"} {
 			if err := os.Link(filepath.Join(data, "certificates", name), filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
