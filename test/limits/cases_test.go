@@ -148,6 +148,8 @@ func queryCases() []testCase {
 		{name: "query stream", database: "many", target: "POST streams/queries", text: `{"Query":"from index Items order by Name as alphanumeric"}`},
 		{name: "query CSV for spreadsheets", database: "large", target: "GET streams/queries?format=csv&spreadsheet=true&query=from+Logs"},
 		{name: "query CSV", database: "large", target: "GET streams/queries?format=csv&query=from+Logs"},
+		{name: "query CSV columns", database: "large", target: "GET streams/queries?format=csv&field=Lines&query=from+Logs"},
+		{name: "query CSV rows", database: "many", target: "GET streams/queries?format=csv&field=Name&field=Next&query=from+Items"},
 		{
 			name: "query values", database: "many", target: "POST queries", mayBeRefused: true,
 			body: list(`{"Query":"from index Items where Name in ($p)","QueryParameters":{"p":[`, `"#"`, `]}}`),
