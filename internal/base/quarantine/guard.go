@@ -36,7 +36,7 @@ type Guard struct {
 
 // Begin announces an item. The error is ErrQuarantined or ErrPostponed.
 func (g *Guard) Begin(item Item) error {
-	if g.isIdle() {
+	if g.IsIdle() {
 		return nil
 	}
 	r, e := g.registry, g.entry(item)
@@ -75,7 +75,7 @@ func (g *Guard) Begin(item Item) error {
 // MustIsolate reports whether an item needs a batch of its own, so that a crash in the commit of the
 // batch is attributed to the right item.
 func (g *Guard) MustIsolate(item Item) bool {
-	if g.isIdle() {
+	if g.IsIdle() {
 		return false
 	}
 	g.registry.mu.Lock()
@@ -90,7 +90,7 @@ func (g *Guard) MustIsolate(item Item) bool {
 
 // Done records that the node has survived the items since the last call of Done or Pause.
 func (g *Guard) Done() {
-	if g.isIdle() {
+	if g.IsIdle() {
 		return
 	}
 	r := g.registry
@@ -106,7 +106,7 @@ func (g *Guard) Done() {
 
 // Pause is like Done for items that will be tried again. A suspect remains one.
 func (g *Guard) Pause() {
-	if g.isIdle() {
+	if g.IsIdle() {
 		return
 	}
 	g.registry.mu.Lock()
@@ -121,7 +121,8 @@ func (g *Guard) Release() {
 	}
 }
 
-func (g *Guard) isIdle() bool { return g == nil || g.isOver.Load() }
+// IsIdle reports whether the Guard admits all further items, which then need not run one at a time.
+func (g *Guard) IsIdle() bool { return g == nil || g.isOver.Load() }
 
 func (g *Guard) entry(item Item) Entry {
 	item.ID = strings.ToValidUTF8(item.ID, "?") // It must survive JSON.

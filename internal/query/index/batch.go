@@ -219,11 +219,11 @@ func (b *batch) removeItem(id string) error {
 
 // mapChangedDocuments maps the documents that were written since the last batch.
 func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) error {
-	store, sources := b.x.set.store, b.x.program.sources
+	sources := b.x.program.sources
 	b.timer.readStart = b.timer.last
 	for i, source := range sources {
 		lastEtag := b.nextProgress.ensureCursor(source.Collection, false).documentEtag
-		for d, err := range store.StoredSince(tx, source.Collection, lastEtag) {
+		for d, err := range b.changedDocuments(ctx, tx, source.Collection, lastEtag) {
 			b.timer.documentRead()
 			// A large document starts a batch, so that further attempts at it repeat no other work.
 			if b.itemCount > 0 && d.ReadBytes() > max(largeDocumentBytes, b.x.set.opts.BatchBytesMax/2) {
@@ -235,7 +235,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 			}
 			if err == nil {
 				b.spans.Add(d.Etag)
-				err = b.mapDocument(ctx, &d)
+				err = b.indexDocument(ctx, d)
 			}
 			if err == nil {
 				err = b.flushChunkIfFull(ctx)
@@ -297,6 +297,15 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 // isLarge reports whether the batch needs a slot of the pacing.Budget to continue.
 func (b *batch) isLarge() bool {
 	return b.itemCount >= pacing.LargeBatchItems || b.pipeline.bytes+b.x.sink.bytes() >= pacing.LargeBatchBytes
+}
+
+// indexDocument is like mapDocument, but uses the result of a worker if there is one.
+func (b *batch) indexDocument(ctx context.Context, d *changedDocument) error {
+	if !d.isMapped {
+		return b.mapDocument(ctx, &d.StoredDocument)
+	}
+	b.documentID, b.loaded = d.ID, d.loaded
+	return b.putItem(ctx, &d.Document, itemReferences{id: d.ID, loaded: d.loaded}, jsondoc.Value{}, d.entries, nil)
 }
 
 // mapDocument rebuilds the entries of a document or, for an index on counters or time series, of
@@ -377,37 +386,29 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 		}
 	}
 	mapCtx.reset(d)
-	item := entry.Item{ID: d.ID, Value: value}
-	entries := b.entries[:0]
-	var mapErr error
-	for _, m := range maps {
-		var produced []entry.Entry
-		if produced, mapErr = m.Map(ctx, item, mapCtx); mapErr != nil {
-			break
-		}
-		entries = append(entries, produced...)
-	}
-	b.loaded = mapCtx.loaded
-	if x.program.dropEmptyEntries {
-		entries = slices.DeleteFunc(entries, isEmptyEntry)
-	}
-	b.entries = entries
+	entries, mapErr := x.program.runMaps(ctx, maps, value, mapCtx, b.entries[:0])
+	b.entries, b.loaded, refs.loaded = entries, mapCtx.loaded, mapCtx.loaded
 	if b.onMapped != nil && mapErr == nil {
 		b.onMapped(d.ID, entries)
 	}
 	if mapCtx.err != nil {
 		return mapCtx.err
 	}
+	return b.putItem(ctx, &d, refs, value, entries, mapErr)
+}
+
+// putItem passes the outcome of an item's maps to the sink. Only an auto-index needs value.
+func (b *batch) putItem(ctx context.Context, d *docstore.Document, refs itemReferences, value jsondoc.Value, entries []entry.Entry, mapErr error) error {
+	x := b.x
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	b.changed = true
 	b.nextProgress.maps.attempts++
 	b.stats.Mapped++
-	item.ID = refs.id
 	produced := 0
 	if mapErr == nil {
-		produced, mapErr = x.sink.put(ctx, item, entries)
+		produced, mapErr = x.sink.put(ctx, entry.Item{ID: refs.id, Value: value}, entries)
 	}
 	if mapErr == nil {
 		b.stats.Entries += int64(produced)
@@ -415,10 +416,9 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 		if hook := &x.set.opts.Fanout; produced > hook.AboveEntries && hook.Notify != nil {
 			hook.Notify(x.Name(), d.ID, produced)
 		}
-	} else if err := b.failItem(&d, refs.id, mapErr); err != nil {
+	} else if err := b.failItem(d, refs.id, mapErr); err != nil {
 		return err
 	}
-	refs.loaded = mapCtx.loaded
 	b.recordReferences(refs)
 	return x.meter.Cover(pacing.Links, int64(b.linkBytes))
 }

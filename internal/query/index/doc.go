@@ -68,7 +68,8 @@
 // # Concurrency
 //
 // Each index has one goroutine for its loop, and a large batch uses a second one to write entries
-// (pipeline.go). The Set has one maintenance goroutine (Set.runMaintenance), which swaps in
+// (pipeline.go) and further ones to run maps (map_workers.go).
+// The Set has one maintenance goroutine (Set.runMaintenance), which swaps in
 // finished replacements, removes retired indexes and retries failed opens. Set.Close stops all of
 // them and waits for them.
 //

@@ -17,3 +17,10 @@ func (x *Index) CheckContents() error {
 		return nil
 	})
 }
+
+// MapWorkerCount returns the most map workers that a batch of the index has had.
+func (x *Index) MapWorkerCount() int {
+	x.batchMu.Lock()
+	defer x.batchMu.Unlock()
+	return len(x.mapWorkers)
+}

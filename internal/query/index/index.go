@@ -55,6 +55,7 @@ type Index struct {
 	cachedBytes      int64 // the part of cacheMemory that is for buffers
 	plan             batchPlan
 	mapCtx           mapContext
+	mapWorkers       []*mapWorker // compiled when first needed
 	bulk             bulkBuild
 	batchLimit       pacing.ItemLimit
 	tuningLimit      pacing.ItemLimit // for the steps of tuneCompounds

@@ -18,6 +18,21 @@ const (
 	// Each chunk of a map-reduce index rewrites the groups that it touches, so they must have many rows.
 	reduceChunksPerBatch = 16
 	chunkRowsPerGroupMin = 64
+
+	// A batch looks for map workers after every workerStartItems items (map_workers.go), and then reads ahead in
+	// blocks of blockDocuments.
+	workerStartItems     = 256
+	blockDocuments       = 128
+	blocksAheadPerWorker = 8
+	// A worker leaves an item to its batch if the item, what it loads and its entries exceed workerItemBytesMax, if
+	// the entries of its block exceed blockBytesMax, or if the pages that it has copied exceed workerPageBytesMax.
+	workerItemBytesMax = 128 << 10
+	blockBytesMax      = 384 << 10
+	workerPageBytesMax = 1 << 20
+	workerBytes        = (blocksAheadPerWorker+1)*(blockBytesMax+workerItemBytesMax) + workerPageBytesMax
+	// The workers of a batch together take at most its memory limit divided by workerMemoryDivisor.
+	workerMemoryDivisor = 4
+
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
 	// queries see no new entries.
 	batchTimeMax = time.Second

@@ -28,9 +28,10 @@ type mapContext struct {
 	producesCollection func(collection string) bool
 	producesCache      map[string]bool // results of producesCollection in the current batch
 
-	meter     *pacing.Meter
-	itemBytes int64                        // the memory of the current item
-	large     map[string]docstore.Document // the documents that were decompressed for it, by ID
+	meter        *pacing.Meter
+	itemBytesMax int64                        // takes the place of meter in a mapWorker; otherwise 0
+	itemBytes    int64                        // the memory of the current item
+	large        map[string]docstore.Document // the documents that were decompressed for it, by ID
 
 	isLoaded map[reference]bool // the elements of loaded, once there are many
 	loaded   []reference        // the references that the maps of the current item have loaded, without duplicates
@@ -72,7 +73,9 @@ func (c *mapContext) addReference(r reference) {
 
 // Reserve adds n bytes to the memory of the current item.
 func (c *mapContext) Reserve(n int) error {
-	c.itemBytes += int64(n)
+	if c.itemBytes += int64(n); c.itemBytesMax > 0 {
+		return c.recordError(checkWorkerLimit(c.itemBytes, c.itemBytesMax))
+	}
 	return c.recordError(c.meter.Cover(pacing.Item, c.itemBytes))
 }
 

@@ -67,6 +67,8 @@ type Options struct {
 	Fanout       FanoutHook
 	Defaults     Defaults
 
+	// Cores limits the batches and map workers that run at once. The default is all cores.
+	Cores int
 	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
 	// but use more memory. The default is 16 MiB.
 	BatchBytesMax int
@@ -163,8 +165,9 @@ func Open(o Options) *Set {
 		inMemorySlots: make(chan struct{}, inMemoryBuildsMax),
 	}
 	txBytesMax := cmp.Or(o.Storage.MaxUnflushedBytes, sharedBytesMax)
-	slots := min(cores.Count(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
-	s.budget = pacing.NewBudget(slots, cores.Count()-1, min(txBytesMax, sharedBytesMax))
+	coreCount := cmp.Or(o.Cores, cores.Count())
+	slots := min(coreCount, int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
+	s.budget = pacing.NewBudget(slots, coreCount-1, min(txBytesMax, sharedBytesMax))
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

@@ -1,11 +1,14 @@
 package index
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
@@ -188,6 +191,22 @@ func (p *program) add(m entry.Map) {
 		}
 	}
 	p.sources = append(p.sources, &source{Source: from, maps: []entry.Map{m}})
+}
+
+// runMaps appends the entries that maps produce from value, which is the document of mapCtx or one of its
+// extension items. It stops at the first error.
+func (p *program) runMaps(ctx context.Context, maps []entry.Map, value jsondoc.Value, mapCtx *mapContext, entries []entry.Entry) ([]entry.Entry, error) {
+	for _, m := range maps {
+		produced, err := m.Map(ctx, entry.Item{ID: mapCtx.document.ID, Value: value}, mapCtx)
+		if err != nil {
+			return entries, err
+		}
+		entries = append(entries, produced...)
+	}
+	if p.dropEmptyEntries {
+		entries = slices.DeleteFunc(entries, isEmptyEntry)
+	}
+	return entries, nil
 }
 
 // collectionMaps returns the maps that run on the documents of a collection. Only the indexing loop

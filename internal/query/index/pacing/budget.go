@@ -8,19 +8,21 @@ import (
 
 // A Budget keeps the memory of a database's indexes from growing with their number. It limits the
 // large batches that run at once, and the memory that all indexes retain between their batches. It
-// also limits the postponed batches that run at once. It is safe for concurrent use.
+// also limits the postponed batches and the map workers that run at once. It is safe for concurrent use.
 type Budget struct {
 	slots         chan struct{} // holds one element for each large batch
 	turns         chan struct{} // holds one element for each postponed batch
+	workers       chan struct{} // holds one element for each map worker
 	bytesMax      int64
 	retainedBytes atomic.Int64
 	indexBytes    atomic.Int64 // the total size of the indexes; see Account.Share
 }
 
-// NewBudget returns a Budget for the given number of large batches, of postponed batches, and of retained bytes.
-func NewBudget(slots, turns int, bytesMax int64) *Budget {
+// NewBudget returns a Budget for the given number of large batches, of spare cores, and of retained bytes.
+func NewBudget(slots, spareCores int, bytesMax int64) *Budget {
 	return &Budget{
-		slots: make(chan struct{}, max(slots, slotsMin)), turns: make(chan struct{}, max(turns, 1)), bytesMax: bytesMax,
+		slots: make(chan struct{}, max(slots, slotsMin)), turns: make(chan struct{}, max(spareCores, 1)),
+		workers: make(chan struct{}, spareCores), bytesMax: bytesMax,
 	}
 }
 
@@ -48,6 +50,17 @@ func (a *Account) TryAcquireSlot() bool {
 	a.hasSlot = a.hasSlot || trySend(a.budget.slots)
 	a.needsSlot, a.mustWait = !a.hasSlot, false
 	return a.hasSlot
+}
+
+// TryAcquireWorker reports whether the current batch may start one more goroutine for its maps. A nil Account may
+// not.
+func (a *Account) TryAcquireWorker() bool { return a != nil && trySend(a.budget.workers) }
+
+// ReleaseWorkers releases n workers of TryAcquireWorker.
+func (a *Account) ReleaseWorkers(n int) {
+	for range n {
+		<-a.budget.workers
+	}
 }
 
 // NeedsSlot reports whether WaitForSlot may block.
