@@ -120,6 +120,9 @@ type Columns struct {
 	path        [8]string      // a buffer
 	next        int            // see find
 
+	arrayColumns map[string][]arrayColumn // by the column name of the array; see ReachIntoArrays
+	arrayText    []byte                   // a buffer
+
 	roundTrip *roundTripCheck // nil unless ObserveValues was called
 }
 
@@ -244,7 +247,7 @@ func (c *Columns) AliasJoinedNames() {
 // Clone returns the same columns without their observations, for use on another goroutine. No columns may be
 // added to either list afterwards.
 func (c *Columns) Clone() *Columns {
-	return &Columns{names: c.names, indexByName: c.indexByName, isPlain: c.isPlain}
+	return &Columns{names: c.names, indexByName: c.indexByName, isPlain: c.isPlain, arrayColumns: c.arrayColumns}
 }
 
 // Names returns the column names in header order. The caller must not modify the slice.

@@ -102,7 +102,7 @@ func (h *handler) queryRoutes() []web.Route {
 		"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
 		"jsonl: one line per result, in the property Item; csv: a table; array, lines: only the results, as an array or one per line",
 	}
-	field := openapi.Param{"field", "string", "a CSV column: @id, or a path such as Address.City; only select can reach into arrays; can be repeated (default: all fields)"}
+	field := openapi.Param{"field", "string", "a CSV column: @id, or a path such as Address.City or Lines[].Product; can be repeated (default: all fields)"}
 	streamResponses := []string{
 		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, " +
 			"IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
@@ -221,7 +221,7 @@ func (h *handler) documentRoutes() []web.Route {
 					"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
 					"jsonl, lines: one document per line; csv: a table; array: only the documents",
 				},
-				{"field", "string", "a CSV column: @id, or a path such as Address.City; can be repeated (default: all fields)"},
+				{"field", "string", "a CSV column: @id, or a path such as Address.City or Lines[].Product; can be repeated (default: all fields)"},
 				render.SpreadsheetParam, render.DecimalParam, web.StartParam, web.PageSizeAllParam,
 			},
 			Headers:   []string{"Rookery-Snapshot"},

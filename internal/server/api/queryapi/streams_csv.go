@@ -25,7 +25,7 @@ func writeCSV(r *web.Request, plan *query.Plan, forEach func(*csvPass) error) er
 	if err != nil {
 		return err
 	}
-	if plan != nil {
+	if columns.ReachIntoArrays(); plan != nil {
 		if columns.AliasIDFunction(); plan.IsProjection() {
 			columns.AliasJoinedNames()
 		}

@@ -72,10 +72,12 @@ func TestStreams_SelectAndFormatDocuments(t *testing.T) {
 func TestStreams_CSVColumnsCanBeNamedAsInSelect(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const user = `{"Of":{"City":"Bern","At":{"X":1}},"Of.City":"other","Tags":[{"N":2}],"@metadata":{"@collection":"Users"}}`
+	const user = `{"Of":{"City":"Bern","At":{"X":1}},"Of.City":"other","Tags":[{"N":2},{},{"N":[3,4]}],"@metadata":{"@collection":"Users"}}`
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", user)
 	for _, c := range []struct{ query, fields, want string }{
 		{"", "Of.City,id()", "Bern,a"},
+		{"", "Tags[].N,Of.City,Tags.Missing", "[2,3,4],Bern,"},
+		{"select Tags", "Tags.N", "[2,3,4]"},
 		{"select Of.City, Of.At", "Of.City,Of.At.X,id()", "Bern,1,a"},
 		{"select id(), Of, Of.City, Tags[0].N", "Of.City,id(),Tags[0].N", "Bern,a,2"},
 		{"group by Of.At.X select Of.At.X, count()", "Of.At.X,Count", "1,1"},
