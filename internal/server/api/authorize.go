@@ -36,11 +36,14 @@ func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (don
 		return func() {}, nil
 	}
 	via, id := r.Caller.Via, r.Caller.ID
-	return sec.Watch(conn, func() error {
+	watched := &web.WatchedConn{Conn: conn}
+	r.Watched = watched
+	return sec.Watch(watched, func() error {
 		caller, err := h.env.Reidentify(req, via, id)
-		if err != nil {
-			return err
+		if err == nil {
+			err = caller.Check(rt.Permission, database)
 		}
-		return caller.Check(rt.Permission, database)
+		watched.Reason = err
+		return err
 	}), nil
 }

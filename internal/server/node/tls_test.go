@@ -70,9 +70,10 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	for err == nil {
 		_, _, err = feed.Read(ctx)
 	}
-	if ctx.Err() != nil {
-		t.Error("the change feed stayed open after the certificate was deleted")
+	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
+		t.Errorf("after the certificate was deleted, the change feed ended with %v, want status 1008", err)
 	}
+	wantText(t, err.Error(), "certificate")
 }
 
 // The client's error names the cause of a failed connection, and so does the server's log. The

@@ -32,6 +32,7 @@ type Request struct {
 	ContentLength int64     // -1 if unknown
 	HTTP          *http.Request
 	Caller        access.Caller
+	Watched       *WatchedConn // nil if the caller cannot lose its permission
 	Route         *Route       // nil until the route is found
 	Audit         *audit.Entry // entry for the request's outcome; nil unless its start was audited
 

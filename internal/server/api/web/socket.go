@@ -46,6 +46,9 @@ func (env *Env) ServeWebSocket(
 	if err != nil {
 		return nil
 	}
+	if r.Watched != nil {
+		r.Watched.socket.Store(conn)
+	}
 	ctx, cancel := context.WithCancelCause(r.HTTP.Context())
 	var reader sync.WaitGroup
 	reader.Go(func() { cancel(read(ctx, conn)) })
