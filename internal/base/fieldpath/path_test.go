@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 func mustParse(t *testing.T, text string) jsondoc.Value {
@@ -127,7 +128,7 @@ func TestWalk_StopsAndDoesNotAllocate(t *testing.T) {
 			t.Errorf("Walk made %d calls or returned true", calls)
 		}
 	})
-	if allocations != 0 {
+	if allocations != 0 && !tiertest.Race { // The race build does not inline iterators, so they allocate.
 		t.Errorf("Walk allocates %v times", allocations)
 	}
 }
