@@ -216,7 +216,7 @@ test("a database that is being restored shows its state, and receives no request
   const page = await studio.page("#/databases", { prepare });
   const requestedUrls = [];
   page.on("request", (request) => request.url().includes("/databases/Northwind/") && requestedUrls.push(request.url()));
-  await page.getByRole("row", { name: "Northwind Restoring View progress" }).waitFor();
+  await page.getByRole("row", { name: "Northwind Available Restoring View progress" }).waitFor();
   await page.goto(`${studio.url}/studio/#/db/Northwind/documents`);
   await heading(page, "Northwind is being restored").waitFor();
   await assertAccessible(page);
