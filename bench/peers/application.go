@@ -65,6 +65,7 @@ func applicationGoals() []goal {
 		{name: workload.LargePut, atLeast: 2},
 		{name: workload.LargeGet, atLeast: 1.1},
 		{name: workload.LargePatch, atLeast: 1.1},
+		{name: workload.LargeResize, atLeast: 1},
 		{name: workload.IndexesPut1, atLeast: 1.1},
 		{name: workload.IndexesPut32, atLeast: 1.5},
 		{name: workload.IndexesMemory, atMost: 0.9},

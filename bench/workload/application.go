@@ -115,7 +115,7 @@ func scenarios() []scenario {
 	return []scenario{
 		{workloads: queryWorkloads(), run: (*applicationRound).measureQueries, orders: 500_000},
 		{workloads: []string{MixA, MixF}, run: (*applicationRound).measureMixes, orders: 200_000},
-		{workloads: []string{LargePut, LargeGet, LargePatch}, run: (*applicationRound).measureLargeDocuments},
+		{workloads: []string{LargePut, LargeGet, LargePatch, LargeResize}, run: (*applicationRound).measureLargeDocuments},
 		{workloads: []string{Pages, ExportCSV}, run: (*applicationRound).measurePages, orders: 500_000, optional: true},
 		{
 			workloads: []string{StorageLoad, StorageSize, StorageDelete},

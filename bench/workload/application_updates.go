@@ -2,6 +2,7 @@ package workload
 
 import (
 	"fmt"
+	"strings"
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/bench/dataset"
@@ -24,6 +25,8 @@ const (
 	LargePut   = "large/put"   // puts of documents of 1 MB per second, by 4 clients
 	LargeGet   = "large/get"   // the same for reads
 	LargePatch = "large/patch" // the same for patches of one field
+	// LargeResize is the same for patches that change the length of the field.
+	LargeResize = "large/resize"
 )
 
 const (
@@ -176,6 +179,9 @@ func (r *applicationRound) measureLargeDocuments() error {
 		{LargePut, func(c applicationClient) error { return put(c) }},
 		{LargeGet, func(c applicationClient) error { return c.Get(c.rng.IntN(largeDocuments)) }},
 		{LargePatch, func(c applicationClient) error { return c.patchEmployee(c.rng.IntN(largeDocuments)) }},
+		{LargeResize, func(c applicationClient) error {
+			return c.Patch(c.rng.IntN(largeDocuments), "employees/"+strings.Repeat("1", 1+c.rng.IntN(16)))
+		}},
 	} {
 		if err := r.measureRate(w.name, largeClients, w.step); err != nil {
 			return err
