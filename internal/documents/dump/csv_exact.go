@@ -96,9 +96,6 @@ func (c *Columns) observeValue(v jsondoc.Value, path []string) {
 			return
 		}
 	}
-	for i := range c.arrayCells(path, v) {
-		c.roundTrip.addType(i, c.roundTrip.inferredType(v))
-	}
 	if i, ok := c.find(path, &c.next); ok && v.Kind() != jsondoc.Null {
 		c.roundTrip.addType(i, c.roundTrip.inferredType(v))
 	}

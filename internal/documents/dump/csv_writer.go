@@ -139,11 +139,6 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 		}
 		return
 	}
-	for i, text := range c.columns.arrayCells(path, v) {
-		if len(c.cells[i]) == 0 {
-			c.cells[i] = append(c.cells[i], text...)
-		}
-	}
 	switch i, ok := c.columns.find(path, &c.next); {
 	case !ok:
 		c.omitted++

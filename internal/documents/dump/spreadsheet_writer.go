@@ -91,11 +91,6 @@ func (s *SpreadsheetWriter) fill(v jsondoc.Value, path []string) {
 		if i, ok := s.columns.indexByName[formatColumn(childPath)]; ok && len(s.cells[i]) == 0 {
 			s.cells[i] = s.appendCell(s.cells[i], value)
 		}
-		for i, text := range s.columns.arrayCells(childPath, value) {
-			if len(s.cells[i]) == 0 {
-				s.cells[i] = s.style.appendQuotedIfNeeded(s.cells[i], text)
-			}
-		}
 		if !isLeaf(value) {
 			s.fill(value, childPath)
 		}

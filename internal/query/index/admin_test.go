@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
 // While a high-priority index builds, other indexes run a batch only occasionally.
@@ -139,5 +140,29 @@ func TestReplacement_HandlesFailingDefinitions(t *testing.T) {
 	db.indexes.Resume()
 	if endsInErrorState("A") {
 		t.Error("the index still fails after its definition was corrected")
+	}
+}
+
+// The Error state does not depend on where the first batches end.
+func TestErrorRate_CountsDocumentsThatAreNotIndexedYet(t *testing.T) {
+	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashTracking()), func(o *index.Options) { o.BatchBytesMax = 4 << 10 })
+	t.Cleanup(db.close)
+	for _, part := range []struct{ count, divisor int }{{140, 0}, {860, 1}} {
+		orders := map[string]string{}
+		for i := range part.count {
+			orders[fmt.Sprintf("o/%d/%d", part.divisor, i)] = fmt.Sprintf(`{"N":%d}`, part.divisor)
+		}
+		db.put("Orders", orders)
+	}
+	for name, rest := range map[string]string{
+		"Map": `"Maps":["from o in docs.Orders select new { N = 1 / o.N }"]`,
+		"Reduce": `"Maps":["from o in docs.Orders select new { K = Id(o), o.N }"],
+			"Reduce":"from r in results group r by r.K into g select new { K = g.Key, N = 1 / g.Sum(x => x.N) }"`,
+	} {
+		x := db.define(name, fmt.Sprintf(`{"Name":%q,%s}`, name, rest))
+		must(t, x.Wait(t.Context()))
+		if got := db.countHits(x, inverted.All{}); got != 860 {
+			t.Errorf("%s has %d entries, want 860", name, got)
+		}
 	}
 }

@@ -52,11 +52,16 @@ func (x *Index) publishBatch(b *batch) {
 // auto-index is exempt: it has no definition to fix, and serves unrelated queries.
 func (x *Index) checkErrorRate(p *progress, complete bool) error {
 	maps := attemptCounts{p.maps.attempts, p.maps.failures - p.limitFailures}
+	if !complete && maps.exceedsErrorRate(false) {
+		// The remaining documents may all succeed. If they cannot be counted, the next batch fails too.
+		total, _ := x.countSourceDocuments()
+		maps.attempts = max(maps.attempts, total)
+	}
 	switch {
 	case x.spec.Load().automatic != nil:
 	case maps.exceedsErrorRate(complete):
 		return &TooManyFailuresError{Name: x.Name(), Unit: "documents", Attempts: maps.attempts, Failures: maps.failures}
-	case p.groups.exceedsErrorRate(complete):
+	case (complete || x.InitialBuildDone()) && p.groups.exceedsErrorRate(complete):
 		return &TooManyFailuresError{Name: x.Name(), Unit: "groups", Attempts: p.groups.attempts, Failures: p.groups.failures}
 	}
 	return nil

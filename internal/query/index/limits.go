@@ -136,6 +136,7 @@ const (
 	failureBytesMax = 4 << 10
 	// failurePercentMax is the percentage of failed documents at which an index enters the Error
 	// state. It applies once the index has processed failureSampleMin documents, or all that exist.
+	// Documents that it has yet to process count as successes.
 	failurePercentMax = 15
 	failureSampleMin  = 100
 
