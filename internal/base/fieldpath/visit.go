@@ -176,7 +176,11 @@ func (p Path) Exists(v jsondoc.Value) bool {
 // and otherwise an array of the values. If there is none, and no array on the path, it appends
 // nothing and returns false.
 func (p Path) AppendJSON(dst []byte, v jsondoc.Value) (_ []byte, found bool) {
-	at := Position{Value: v}
+	return p.AppendJSONFrom(dst, Position{Value: v})
+}
+
+// AppendJSONFrom is like AppendJSON for the steps that follow a position.
+func (p Path) AppendJSONFrom(dst []byte, at Position) (_ []byte, found bool) {
 	p.descend(&at)
 	if at.Steps == len(p) {
 		return at.Value.AppendJSON(dst), true

@@ -2,69 +2,73 @@ package dump
 
 import (
 	"iter"
-	"strings"
+	"regexp"
+	"slices"
+	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
 // arrayColumn is a column whose path may pass through an array.
 type arrayColumn struct {
-	index    int
-	itemPath []string // the rest of the path, within each item
+	index       int
+	path        fieldpath.Path
+	hasBrackets bool
 }
 
-// ReachIntoArrays makes a column such as Lines[].Product or Lines.Product hold the values in all items of an array,
-// as a JSON array.
+// ReachIntoArrays makes a column such as Lines[].Product, Lines.Product or Lines[0] hold what a query selects by
+// that path.
 func (c *Columns) ReachIntoArrays() {
 	c.arrayColumns = map[string][]arrayColumn{}
 	for i, column := range c.names {
-		path, _ := parseColumn(column) // It is the result of formatColumn.
-		if path[0] == metadataName {
-			continue
+		var path fieldpath.Path
+		for _, step := range fieldpath.Parse(column) {
+			path = appendWithPositions(path, step)
 		}
-		for k := range path {
-			path[k] = strings.TrimSuffix(path[k], "[]")
-		}
-		for n := 1; n <= len(path); n++ {
-			if array := formatColumn(path[:n]); array != column {
-				c.arrayColumns[array] = append(c.arrayColumns[array], arrayColumn{i, path[n:]})
-			}
+		hasBrackets := path.HasPosition() || slices.ContainsFunc(path, func(s fieldpath.Step) bool { return s.EachItem })
+		if (len(path) > 1 || hasBrackets) && path[0].Name != metadataName {
+			c.arrayColumns[path[0].Name] = append(c.arrayColumns[path[0].Name], arrayColumn{i, path, hasBrackets})
 		}
 	}
 }
 
-// arrayCells returns the position and the JSON text of each cell that has values from the items of v, which is at
-// path. The text is valid until the next one.
-func (c *Columns) arrayCells(path []string, v jsondoc.Value) iter.Seq2[int, []byte] {
-	return func(yield func(int, []byte) bool) {
-		if len(c.arrayColumns) == 0 || v.Kind() != jsondoc.Array {
+// positionPattern matches a name that ends in the position of an item.
+var positionPattern = regexp.MustCompile(`^(.+)\[(\d{1,9})\]$`)
+
+// appendWithPositions appends step to path, with a step of its own for each position after its name.
+func appendWithPositions(path fieldpath.Path, step fieldpath.Step) fieldpath.Path {
+	var positions fieldpath.Path
+	for len(positions) < jsondoc.DepthMax {
+		match := positionPattern.FindStringSubmatch(step.Name)
+		if match == nil {
+			break
+		}
+		position, _ := strconv.Atoi(match[2]) // It has at most nine digits.
+		step.Name, positions = match[1], slices.Insert(positions, 0, fieldpath.ItemAt(position))
+	}
+	return append(append(path, step), positions...)
+}
+
+// arrayCells returns the position and the value of each column of ReachIntoArrays that selects something in a
+// top-level property, except for the columns that reach it through objects alone. Each value is valid until the next.
+func (c *Columns) arrayCells(name string, v jsondoc.Value) iter.Seq2[int, jsondoc.Value] {
+	return func(yield func(int, jsondoc.Value) bool) {
+		if len(c.arrayColumns) == 0 || v.Kind() != jsondoc.Array && v.Kind() != jsondoc.Object {
 			return
 		}
-		for _, column := range c.arrayColumns[formatColumn(path)] {
-			if c.arrayText = appendItemValues(c.arrayText[:0], v, column.itemPath); len(c.arrayText) == 0 {
+		for _, column := range c.arrayColumns[name] {
+			if _, isSingle := column.path[1:].Lookup(v); isSingle && !column.hasBrackets {
 				continue
 			}
-			c.arrayText[0] = '['
-			if c.arrayText = append(c.arrayText, ']'); !yield(column.index, c.arrayText) {
+			var found bool
+			if c.arrayText, found = column.path.AppendJSONFrom(c.arrayText[:0], fieldpath.Position{Value: v, Steps: 1}); !found {
+				continue
+			}
+			// The text is valid, and nested less deeply than the document.
+			if selected, _ := jsondoc.Parse(c.arrayText); !yield(column.index, selected.Root()) {
 				return
 			}
 		}
 	}
-}
-
-// appendItemValues appends each value that path leads to from v, through any arrays, with a comma before it.
-func appendItemValues(dst []byte, v jsondoc.Value, path []string) []byte {
-	switch {
-	case v.Kind() == jsondoc.Array:
-		for item := range v.Items() {
-			dst = appendItemValues(dst, item, path)
-		}
-	case len(path) == 0:
-		dst = v.AppendJSON(append(dst, ','))
-	default:
-		if field, ok := v.Field(path[0]); ok {
-			dst = appendItemValues(dst, field, path[1:])
-		}
-	}
-	return dst
 }

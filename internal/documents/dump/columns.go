@@ -120,7 +120,7 @@ type Columns struct {
 	path        [8]string      // a buffer
 	next        int            // see find
 
-	arrayColumns map[string][]arrayColumn // by the column name of the array; see ReachIntoArrays
+	arrayColumns map[string][]arrayColumn // by their first name; see ReachIntoArrays
 	arrayText    []byte                   // a buffer
 
 	roundTrip *roundTripCheck // nil unless ObserveValues was called

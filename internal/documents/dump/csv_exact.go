@@ -44,7 +44,7 @@ var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
 func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 	if c.NeedsValues() {
 		for name, value := range doc.Root().Fields() {
-			c.observeValue(value, append(c.path[:0], name))
+			c.observeProperty(name, value)
 		}
 	}
 }
@@ -52,7 +52,14 @@ func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 // ObserveProperties is like ObserveValues, for a document in parts.
 func (c *Columns) ObserveProperties(row []jsondoc.Property) {
 	for i := 0; i < len(row) && c.NeedsValues(); i++ {
-		c.observeValue(row[i].Value, append(c.path[:0], row[i].Name))
+		c.observeProperty(row[i].Name, row[i].Value)
+	}
+}
+
+func (c *Columns) observeProperty(name string, v jsondoc.Value) {
+	c.observeValue(v, append(c.path[:0], name))
+	for i, selected := range c.arrayCells(name, v) {
+		c.roundTrip.addType(i, c.roundTrip.inferredType(selected))
 	}
 }
 

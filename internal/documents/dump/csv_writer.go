@@ -107,6 +107,9 @@ func (c *CSVWriter) addProperty(name string, v jsondoc.Value) {
 		_, c.hasID = v.Field(idName)
 	}
 	c.fill(v, append(c.path[:0], name))
+	for i, selected := range c.columns.arrayCells(name, v) {
+		c.setCell(i, selected)
+	}
 }
 
 func (c *CSVWriter) endRow() error {
@@ -139,10 +142,15 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 		}
 		return
 	}
-	switch i, ok := c.columns.find(path, &c.next); {
-	case !ok:
+	if i, ok := c.columns.find(path, &c.next); ok {
+		c.setCell(i, v)
+	} else {
 		c.omitted++
-	case len(c.cells[i]) == 0: // An alias of the column may have filled it.
+	}
+}
+
+func (c *CSVWriter) setCell(i int, v jsondoc.Value) {
+	if len(c.cells[i]) == 0 { // An alias of the column may have filled it.
 		if c.cells[i] = c.appendCell(c.cells[i], v); v.Kind() == jsondoc.String {
 			c.markString(i)
 		}

@@ -79,6 +79,13 @@ func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 		s.cells[i] = s.cells[i][:0]
 	}
 	s.fill(doc.Root(), nil)
+	for name, value := range doc.Root().Fields() {
+		for i, selected := range s.columns.arrayCells(name, value) {
+			if len(s.cells[i]) == 0 {
+				s.cells[i] = s.appendCell(s.cells[i], selected)
+			}
+		}
+	}
 	s.appendRow()
 	return s.out.drainIfFull()
 }

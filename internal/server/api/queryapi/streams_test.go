@@ -76,8 +76,9 @@ func TestStreams_CSVColumnsCanBeNamedAsInSelect(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", user)
 	for _, c := range []struct{ query, fields, want string }{
 		{"", "Of.City,id()", "Bern,a"},
-		{"", "Tags[].N,Of.City,Tags.Missing", "[2,3,4],Bern,"},
-		{"select Tags", "Tags.N", "[2,3,4]"},
+		{"select Tags[].N, Tags.Missing, Of[].City", "Tags[].N,Tags.Missing,Of[].City", "[2,[3,4]],[],Bern"},
+		{"", "Tags[].N,Tags.Missing,Of[].City", "[2,[3,4]],[],Bern"},
+		{"select Tags", "Tags.N,Tags[2].N[1]", "[2,[3,4]],4"},
 		{"select Of.City, Of.At", "Of.City,Of.At.X,id()", "Bern,1,a"},
 		{"select id(), Of, Of.City, Tags[0].N", "Of.City,id(),Tags[0].N", "Bern,a,2"},
 		{"group by Of.At.X select Of.At.X, count()", "Of.At.X,Count", "1,1"},
