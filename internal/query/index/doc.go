@@ -68,10 +68,9 @@
 // # Concurrency
 //
 // Each index has one goroutine for its loop, and a large batch uses a second one to write entries
-// (pipeline.go) and further ones to run maps (map_workers.go).
-// The Set has one maintenance goroutine (Set.runMaintenance), which swaps in
-// finished replacements, removes retired indexes and retries failed opens. Set.Close stops all of
-// them and waits for them.
+// (pipeline.go) and further ones to run maps (map_workers.go). The Set has one maintenance goroutine
+// (Set.runMaintenance), which swaps in finished replacements, removes retired indexes and retries
+// failed opens. Set.Close stops all of them and waits for them.
 //
 // Set.mu orders the operations that change the list of indexes or pause them. It is held while
 // indexes are opened and closed, and so also while waiting for a loop to stop. A loop must therefore

@@ -16,8 +16,8 @@ import (
 
 // A large batch of a static index reads its documents ahead in blocks, and workers run the maps of the newest
 // blocks on other cores. The batch still handles all documents in order, and itself maps the blocks that no worker
-// has taken, so it rarely waits. A worker gives up the rest of its block at the first error or large item, so failures, limits and retries
-// all take the path of a batch without workers. See ADR 0188.
+// has taken, so it rarely waits. A worker gives up the rest of its block at the first error or large item, so
+// failures, limits and retries all take the path of a batch without workers. See ADR 0188.
 
 // changedDocument is a document that a batch has to index.
 type changedDocument struct {
