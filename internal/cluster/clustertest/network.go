@@ -148,8 +148,9 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 	target := network.ports[address]
 	network.dials[address]++
 	blackholed := network.isCut(p.address, address) || network.isCut(address, p.address) || target != nil && target.crashed
+	isRefused := target == nil || p.crashed
 	network.mu.Unlock()
-	if target == nil || p.crashed {
+	if isRefused {
 		return nil, refused
 	}
 	if blackholed {
