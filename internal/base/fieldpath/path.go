@@ -1,6 +1,7 @@
 package fieldpath
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,6 +65,27 @@ func Parse(text string) Path {
 		written := strings.TrimSuffix(text[:len(text)-len(rest)], ".")
 		path = append(path, Step{Name: name, EachItem: strings.HasSuffix(written, "[]")})
 		text = rest
+	}
+	return path
+}
+
+// subscriptPattern matches a name that ends in the position of an item.
+var subscriptPattern = regexp.MustCompile(`^(.+)\[(\d{1,9})\]$`)
+
+// ParseLabel is like Parse, but also accepts the subscripts that Label writes, as in "Lines[0].Product".
+func ParseLabel(text string) Path {
+	var path Path
+	for _, step := range Parse(text) {
+		var positions Path
+		for len(positions) < jsondoc.DepthMax {
+			match := subscriptPattern.FindStringSubmatch(step.Name)
+			if match == nil {
+				break
+			}
+			position, _ := strconv.Atoi(match[2]) // It has at most nine digits.
+			step.Name, positions = match[1], slices.Insert(positions, 0, ItemAt(position))
+		}
+		path = append(append(path, step), positions...)
 	}
 	return path
 }

@@ -157,3 +157,18 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestParseLabel(t *testing.T) {
+	for label, want := range map[string]fieldpath.Path{
+		"Lines[].Product":   {{Name: "Lines", EachItem: true}, {Name: "Product"}},
+		"Lines[10].Product": {{Name: "Lines"}, fieldpath.ItemAt(10), {Name: "Product"}},
+		"Matrix[1][2]":      {{Name: "Matrix"}, fieldpath.ItemAt(1), fieldpath.ItemAt(2)},
+		"Lines[x]":          {{Name: "Lines[x]"}},
+		"Lines[1234567890]": {{Name: "Lines[1234567890]"}},
+	} {
+		got := fieldpath.ParseLabel(label)
+		if !slices.Equal(got, want) || got.Label() != label {
+			t.Errorf("ParseLabel(%q) = %#v with the label %q, want %#v", label, got, got.Label(), want)
+		}
+	}
+}

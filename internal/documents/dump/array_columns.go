@@ -2,9 +2,7 @@ package dump
 
 import (
 	"iter"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -22,32 +20,12 @@ type arrayColumn struct {
 func (c *Columns) ReachIntoArrays() {
 	c.arrayColumns = map[string][]arrayColumn{}
 	for i, column := range c.names {
-		var path fieldpath.Path
-		for _, step := range fieldpath.Parse(column) {
-			path = appendWithPositions(path, step)
-		}
+		path := fieldpath.ParseLabel(column)
 		hasBrackets := path.HasPosition() || slices.ContainsFunc(path, func(s fieldpath.Step) bool { return s.EachItem })
 		if (len(path) > 1 || hasBrackets) && path[0].Name != metadataName {
 			c.arrayColumns[path[0].Name] = append(c.arrayColumns[path[0].Name], arrayColumn{i, path, hasBrackets})
 		}
 	}
-}
-
-// positionPattern matches a name that ends in the position of an item.
-var positionPattern = regexp.MustCompile(`^(.+)\[(\d{1,9})\]$`)
-
-// appendWithPositions appends step to path, with a step of its own for each position after its name.
-func appendWithPositions(path fieldpath.Path, step fieldpath.Step) fieldpath.Path {
-	var positions fieldpath.Path
-	for len(positions) < jsondoc.DepthMax {
-		match := positionPattern.FindStringSubmatch(step.Name)
-		if match == nil {
-			break
-		}
-		position, _ := strconv.Atoi(match[2]) // It has at most nine digits.
-		step.Name, positions = match[1], slices.Insert(positions, 0, fieldpath.ItemAt(position))
-	}
-	return append(append(path, step), positions...)
 }
 
 // arrayCells returns the position and the value of each column of ReachIntoArrays that selects something in a
