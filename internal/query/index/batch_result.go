@@ -53,8 +53,12 @@ func (x *Index) publishBatch(b *batch) {
 func (x *Index) checkErrorRate(p *progress, complete bool) error {
 	maps := attemptCounts{p.maps.attempts, p.maps.failures - p.limitFailures}
 	if !complete && maps.exceedsErrorRate(false) {
-		// The remaining documents may all succeed. If they cannot be counted, the next batch fails too.
-		total, _ := x.countSourceDocuments()
+		// The remaining documents may all succeed.
+		total, err := x.countSourceDocuments()
+		if err != nil {
+			x.log.Warn("error rate not checked until the next batch", "err", err)
+			return nil
+		}
 		maps.attempts = max(maps.attempts, total)
 	}
 	switch {

@@ -49,7 +49,7 @@ type mapPool struct {
 
 	mu         sync.Mutex       // guards the following fields
 	hasOffered sync.Cond        // signals a change to them
-	offered    []*documentBlock // the complete blocks of ahead that nobody has taken
+	offered    []*documentBlock // the full blocks in p.ahead that neither a worker nor the batch has started to map
 	isClosed   bool
 }
 
