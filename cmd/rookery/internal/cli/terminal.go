@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -53,6 +54,25 @@ func WithConfirmation(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// LineReader shows a prompt, and returns the line that the user enters.
+type LineReader func(prompt string) (string, error)
+
+type lineReaderKey struct{}
+
+// WithLineReader returns a context for a command whose confirmations are read by read, and not
+// directly from standard input.
+func WithLineReader(ctx context.Context, read LineReader) context.Context {
+	return context.WithValue(ctx, lineReaderKey{}, read)
+}
+
+func readLine(cmd *cobra.Command, prompt string) (string, error) {
+	if read, ok := cmd.Context().Value(lineReaderKey{}).(LineReader); ok {
+		return read(prompt)
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), prompt)
+	return bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+}
+
 // Confirm asks the user to confirm an irreversible action, and returns nil if the user agrees or
 // --yes is set. Without --yes and without a terminal to ask on, it returns a usage error. The
 // formatted text completes the sentence "This will".
@@ -64,8 +84,8 @@ func Confirm(cmd *cobra.Command, format string, args ...any) error {
 	if in, ok := cmd.InOrStdin().(*os.File); !ok || !IsTerminal(in) || !IsTerminal(cmd.ErrOrStderr()) {
 		return Usagef("nothing was changed: this would %s. Add --yes to confirm", action)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", action)
-	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // A read error without input counts as "no".
+	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s.\n", action)
+	line, _ := readLine(cmd, "Continue? [y/N] ") // A read error without input counts as "no".
 	if line = strings.ToLower(strings.TrimSpace(line)); line != "y" && line != "yes" {
 		return errors.New("nothing was changed")
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
 
@@ -26,6 +27,7 @@ func newShellCommand() *cobra.Command {
 		Short: "Open an interactive query shell",
 		Long: `Run queries interactively. Press Enter to run a query. It continues on the next line while a bracket or quote is open, or if
 the line ends with "\". Press Tab to complete keywords, collections, indexes and fields. Type .help for all commands.
+Ctrl-C cancels a running query, and answers a question with no.
 
 A query with "update", and the commands .put and .delete, show what will change, and then ask. They need write access.
 
@@ -56,8 +58,9 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 // own commands, such as .help.
 type shell struct {
 	*queryRunner
-	cmd       *cobra.Command
-	completer completer
+	cmd           *cobra.Command
+	completer     completer
+	isInteractive bool
 }
 
 // errQuit is returned by the command .quit to end the shell.
@@ -69,6 +72,8 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	if err := s.completer.loadNames(ctx); err != nil {
 		return err
 	}
+	s.isInteractive = true
+	s.cmd.SetContext(cli.WithLineReader(ctx, readAnswer))
 	editor := readline.NewShell()
 	editor.Prompt.Primary(func() string { return s.db.Name + "> " })
 	editor.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
@@ -107,6 +112,18 @@ func (s *shell) runInteractive(ctx context.Context) error {
 			fmt.Fprintln(s.stderr, err)
 		}
 	}
+}
+
+// readAnswer reads the answer to a question. Ctrl-C discards what was typed, and does not end the
+// process.
+func readAnswer(prompt string) (string, error) {
+	editor := readline.NewShell()
+	editor.Prompt.Primary(func() string { return prompt })
+	line, err := editor.Readline()
+	if err != nil {
+		return "", err
+	}
+	return line, nil
 }
 
 // historyFile returns the path of the file that stores the queries of earlier sessions. It creates
@@ -178,7 +195,27 @@ func (s *shell) run(ctx context.Context, text string) error {
 	if q, err := rql.Parse(text); err == nil && q.Update != nil && !s.flags.explain {
 		return s.patchByQuery(text)
 	}
-	return s.runQuery(ctx, text)
+	return s.cancelOnInterrupt(ctx, func(ctx context.Context) error { return s.runQuery(ctx, text) })
+}
+
+// errInterrupted is the result of a query that the user has canceled with Ctrl-C.
+var errInterrupted = errors.New("canceled")
+
+// cancelOnInterrupt calls read. In a terminal, Ctrl-C cancels its context instead of ending the
+// shell. Writes must not use it, because the outcome of a canceled request is unknown.
+func (s *shell) cancelOnInterrupt(ctx context.Context, read func(context.Context) error) error {
+	if !s.isInteractive {
+		return read(ctx)
+	}
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
+	defer stop()
+	// Restore default signal handling, so that a second interrupt kills the process.
+	context.AfterFunc(ctx, stop)
+	err := read(ctx)
+	if err != nil && ctx.Err() != nil {
+		return errInterrupted
+	}
+	return err
 }
 
 // shellHelp lists the dot commands.
@@ -229,7 +266,10 @@ func (s *shell) runDotCommand(ctx context.Context, name, argument string) error 
 			fmt.Fprintln(s.out, name)
 		}
 	case "schema":
-		return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(argument, `'";`), schemaFlags{sample: schema.SampleDefault})
+		return s.cancelOnInterrupt(ctx, func(ctx context.Context) error {
+			flags := schemaFlags{sample: schema.SampleDefault}
+			return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(argument, `'";`), flags)
+		})
 	case "put":
 		return s.putDocument(argument)
 	case "delete":
