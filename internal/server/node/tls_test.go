@@ -70,8 +70,8 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	for err == nil {
 		_, _, err = feed.Read(ctx)
 	}
-	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("after the certificate was deleted, the change feed ended with %v, want status 1008", err)
+	if websocket.CloseStatus(err) != 3000 {
+		t.Errorf("after the certificate was deleted, the change feed ended with %v, want status 3000", err)
 	}
 	wantText(t, err.Error(), "certificate")
 }

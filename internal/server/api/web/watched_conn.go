@@ -11,6 +11,10 @@ import (
 // closeFrameTimeMax limits how long a WebSocket stays open to tell its client why it has lost its permission.
 const closeFrameTimeMax = 250 * time.Millisecond
 
+// statusUnauthorized is the close code that IANA has registered for missing credentials. The Go client gives up after
+// StatusPolicyViolation, but after this code it reconnects, with a new token if its token has expired.
+const statusUnauthorized websocket.StatusCode = 3000
+
 // A WatchedConn is the connection of a request that ends when its caller loses permission.
 type WatchedConn struct {
 	Conn net.Conn
@@ -26,7 +30,7 @@ func (c *WatchedConn) Close() error {
 	if socket == nil {
 		return c.Conn.Close()
 	}
-	go closeSocket(socket, websocket.StatusPolicyViolation, c.Reason.Error())
+	go closeSocket(socket, statusUnauthorized, c.Reason.Error())
 	time.AfterFunc(closeFrameTimeMax, func() { _ = c.Conn.Close() })
 	return nil
 }
