@@ -66,11 +66,27 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			}
 			remaining--
 			r.Returned++
-			if !yield(row, nil) || remaining == 0 {
+			if !yield(row.take(), nil) || remaining == 0 {
 				return
 			}
 		}
 	}
+}
+
+// ReleaseRow drops the result's references to the last row that it has evaluated, as for a filter or
+// an ordering. The caller must have finished with the current row.
+func (r *Result) ReleaseRow() {
+	if p := &r.projector; r.plan.stages == nil { // A join continues with its source.
+		p.row, p.slots.Source, p.slots.Search = nil, nil, nil
+	}
+}
+
+// take returns the row, and drops its own reference to the body. The caller of Rows can then let a
+// large body be garbage collected while it waits for a slow client.
+func (row *Row) take() Row {
+	taken := *row
+	row.Document.Data = nil
+	return taken
 }
 
 // allMatches yields the matches in their order, before the filter clause and select distinct are

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"runtime"
 	"strings"
 	"testing"
@@ -16,12 +17,12 @@ import (
 func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	// Not parallel: it measures the heap.
 	if testing.Short() {
-		t.Skip("sends a document of 16 MiB nine times")
+		t.Skip("sends a document of 16 MiB many times")
 	}
 	const size, clients = 16 << 20, 3 // The document is larger than the socket buffers.
 	n := apitest.Start(t)
 	text := strings.Repeat("0123456789abcdef", size/16)
-	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","@metadata":{"Mine":1}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","N":1,"@metadata":{"Mine":1}}`)
 	heapBytes := func() uint64 {
 		runtime.GC()
 		runtime.GC() // the second cycle frees the contents of sync.Pools
@@ -34,7 +35,12 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 		before := heapBytes()
 		var responses []*http.Response
 		for range clients {
-			resp, err := n.Client.Get(n.URL + path)
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.URL+path, http.NoBody)
+			if err != nil {
+				t.Fatal(err)
+			}
+			req.Header.Set("Accept-Encoding", "identity") // Compressed, the document would fit into the socket buffers.
+			resp, err := n.Client.Do(req)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,7 +57,7 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 		}
 		for _, resp := range responses {
 			got, err := io.ReadAll(resp.Body)
-			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
+			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","N":1,"@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
 				t.Errorf("%s: read %d bytes with error %v, want the complete document", path, len(got), err)
 			}
 			if length := resp.Header.Get("Content-Length"); strings.Contains(path, "?id=") && length != fmt.Sprint(len(got)) {
@@ -60,7 +66,23 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 		}
 	}
 	checkPath(apitest.DocsPath + "?id=large")
-	checkPath("/databases/db1/queries?query=from+@all_docs")
+	for _, query := range []string{
+		"from @all_docs",
+		"from @all_docs where id() = 'large'",
+		"from @all_docs where startsWith(id(), 'l')",
+		"from @all_docs order by id() desc",
+		"from @all_docs filter N = 1",
+		"from @all_docs include Other",
+		"from @all_docs where N = 1",
+		"from @all_docs order by N",
+		"from @all_docs order by N + 1",
+	} {
+		checkPath("/databases/db1/queries?waitForNonStaleResults=true&query=" + url.QueryEscape(query))
+		if !strings.Contains(query, "include") {
+			checkPath("/databases/db1/streams/queries?query=" + url.QueryEscape(query))
+		}
+	}
+	checkPath(apitest.DocsPath + "?startsWith=l")
 	checkPath("/databases/db1/streams/docs?startsWith=l")
 }
 

@@ -97,6 +97,7 @@ func (r *Response) AppendRow(result *query.Result, row *query.Row, reread Reread
 	extraMetadata, id := row.AppendSearchMetadata(nil), row.Document.ID
 	text := NewLargeText(row.Document.JSONParts(nil, extraMetadata))
 	*row = query.Row{}
+	result.ReleaseRow()
 	return r.StreamLarge(text, id, extraMetadata, reread)
 }
 
