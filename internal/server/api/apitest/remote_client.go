@@ -94,8 +94,11 @@ func (c RemoteClient) Want(status int, method, path, body string) Response {
 	if resp.Status != status {
 		c.t.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.Status, status, resp.Body)
 	}
+	sent := &http.Request{Header: http.Header{}}
+	c.setHeaders(sent)
 	checkRoundTrip(c.t, &RoundTrip{
-		Method: method, Target: path, Body: body, Status: resp.Status, AnswerType: resp.Header.Get("Content-Type"), Answer: resp.Body,
+		Method: method, Target: path, Type: sent.Header.Get("Content-Type"), Body: body,
+		Status: resp.Status, AnswerType: resp.Header.Get("Content-Type"), Answer: resp.Body,
 	})
 	return resp
 }

@@ -34,14 +34,19 @@ func (c RemoteClient) BeginSSO() (RemoteClient, url.Values) {
 // CompleteSSO ends a sign-in, in which the provider issues the given token.
 func (c RemoteClient) CompleteSSO(state, token string) Response {
 	c.t.Helper()
-	return c.Do("POST", "/sso/complete", `{"Query":"state=`+state+"&code="+token+`"}`)
+	return c.Do("POST", "/sso/complete", completionBody(state, token))
+}
+
+func completionBody(state, token string) string {
+	return `{"Query":"state=` + state + "&code=" + token + `"}`
 }
 
 // SignInWith returns a client with a session for a member of the group.
 func (c RemoteClient) SignInWith(p *ssotest.Provider, group string) RemoteClient {
 	c.t.Helper()
 	c, params := c.BeginSSO()
-	return c.withCookieOf(c.CompleteSSO(params.Get("state"), p.Token(ssotest.Claims{"groups": group, "nonce": params.Get("nonce")})))
+	token := p.Token(ssotest.Claims{"groups": group, "nonce": params.Get("nonce")})
+	return c.withCookieOf(c.Want(http.StatusNoContent, "POST", "/sso/complete", completionBody(params.Get("state"), token)))
 }
 
 func (c RemoteClient) withCookieOf(resp Response) RemoteClient {

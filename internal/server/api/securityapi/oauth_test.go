@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptest"
+	"net/url"
 	"testing"
 	"time"
 
@@ -47,6 +48,18 @@ func TestOAuth_ServesStandardClient(t *testing.T) {
 		wantRefusal("invalid_client", func(*clientcredentials.Config) {})
 		client.Want(403, "GET", "/databases/db1/stats", "")
 	}
+}
+
+func TestOAuth_RespondsAsDescribed(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	_, key := n.CreateAPIKey(apitest.ReaderGrant)
+	account := fmt.Sprint(n.Want(200, "GET", apitest.APIKeysPath, "").Get(t, "Results", 0, "Account"))
+	client := n.NewRemoteClient(t, "Content-Type", "application/x-www-form-urlencoded")
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {account}, "client_secret": {key}}
+	client.Want(200, "POST", "/oauth/token", form.Encode()).WantField(t, "Bearer", "token_type")
+	form.Set("grant_type", "password")
+	client.Want(400, "POST", "/oauth/token", form.Encode()).WantField(t, "unsupported_grant_type", "error")
 }
 
 func TestOAuth_TokenEndsWithItsKey(t *testing.T) {
