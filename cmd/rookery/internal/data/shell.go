@@ -74,8 +74,10 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	}
 	s.isInteractive = true
 	s.cmd.SetContext(cli.WithLineReader(ctx, readAnswer))
-	editor := readline.NewShell()
-	editor.Prompt.Primary(func() string { return s.db.Name + "> " })
+	editor, err := newEditor(s.db.Name + "> ")
+	if err != nil {
+		return err
+	}
 	editor.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
 	editor.AcceptMultiline = func(text []rune) bool { return isReadyToRun(string(text)) }
 	editor.Completer = func(text []rune, cursor int) readline.Completions {
@@ -86,9 +88,6 @@ func (s *shell) runInteractive(ctx context.Context) error {
 		list := readline.CompleteValues(candidates...).NoSort()
 		list.PREFIX = word
 		return list
-	}
-	if err := editor.Config.Set("completion-ignore-case", true); err != nil {
-		return err
 	}
 	if name, err := historyFile(); err == nil {
 		editor.History.AddFromFile("queries", name)
@@ -114,11 +113,26 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	}
 }
 
+// newEditor returns a line editor for UTF-8 text. With its default settings, it would take the
+// characters from U+0080 to U+00FF, such as é, for keys that were pressed together with Alt.
+func newEditor(prompt string) (*readline.Shell, error) {
+	editor := readline.NewShell()
+	editor.Prompt.Primary(func() string { return prompt })
+	return editor, errors.Join(
+		editor.Config.Set("convert-meta", false),
+		editor.Config.Set("input-meta", true),
+		editor.Config.Set("output-meta", true),
+		editor.Config.Set("completion-ignore-case", true),
+	)
+}
+
 // readAnswer reads the answer to a question. Ctrl-C discards what was typed, and does not end the
 // process.
 func readAnswer(prompt string) (string, error) {
-	editor := readline.NewShell()
-	editor.Prompt.Primary(func() string { return prompt })
+	editor, err := newEditor(prompt)
+	if err != nil {
+		return "", err
+	}
 	line, err := editor.Readline()
 	if err != nil {
 		return "", err
