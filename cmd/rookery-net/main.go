@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/rookerydb/rookery/internal/base/release"
 	"github.com/rookerydb/rookery/internal/server/listen"
 	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
@@ -24,8 +26,12 @@ const usage = `usage: rookery-net echo                        send back what eac
        rookery-net tunnel relay                accept clients for a server behind a firewall
        rookery-net tunnel agent RELAY TARGET   connect the clients of a relay to that server
        rookery-net tls-check HOST:PORT         send broken TLS to a server of your own
+       rookery-net version                     print the version
 
 Add --help after the command to see its flags.`
+
+// version overrides the version of this build. "make VERSION=…" sets it with -X main.version.
+var version string
 
 // defaultAddress selects a free port on loopback.
 const defaultAddress = "127.0.0.1:0"
@@ -71,6 +77,9 @@ func run(ctx context.Context, args []string, out io.Writer, log *slog.Logger) er
 		return runAgent(ctx, c)
 	case "tls-check":
 		return runTLSCheck(ctx, c)
+	case "version", "--version":
+		fmt.Fprintln(out, "rookery-net", cmp.Or(version, release.Version()))
+		return nil
 	case "help", "-h", "--help", "tunnel -h", "tunnel --help":
 		fmt.Fprintln(out, usage)
 		return nil

@@ -46,7 +46,7 @@ var importParameters = []struct {
 	},
 	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits; in a mongodump archive, DB or DB.COLLECTION"},
 	{name: "sheet", usage: "sheet of an Excel workbook (default: the first visible one with data)"},
-	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
+	{name: "key", usage: "`property` that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
 	{name: "encoding", usage: "text encoding, e.g. utf-8, utf-16 or windows-1252 (default: detected)"},
 	{name: "delimiter", usage: `CSV delimiter: one character, or "tab" (default: detected)`},
 	{name: "header", usage: `number of the CSV line with the column names, or "none" (default: detected)`},

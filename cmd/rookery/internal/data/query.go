@@ -71,7 +71,7 @@ A probable mistake, such as a misspelled field, gets a hint, often with a correc
 
 func (f *queryFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.output, "output", "o", "", "output format: table, json, ndjson, csv or spreadsheet")
-	cmd.Flags().StringArrayVarP(&f.params, "param", "p", nil, "query parameter as name=value; the value is JSON or a plain string")
+	cmd.Flags().StringArrayVarP(&f.params, "param", "p", nil, "query parameter as `name=value`; the value is JSON or a plain string")
 	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for the index to include all current writes")
 	cmd.Flags().BoolVar(&f.explain, "explain", false, "show which indexes could answer the query without running it")
 	cmd.Flags().BoolVar(&f.timings, "timings", false, "show how long each step took")

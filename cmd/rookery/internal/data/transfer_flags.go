@@ -11,7 +11,7 @@ import (
 
 func (f *transferFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.types, "types", "", "item types to include, comma-separated, e.g. Documents,Attachments")
-	cmd.Flags().StringArrayVar(&f.collections, "only", nil, "include only this collection; can be repeated")
+	cmd.Flags().StringArrayVar(&f.collections, "only", nil, "include only this `collection`; can be repeated")
 	cmd.Flags().StringVar(&f.transform, "transform", "",
 		"JavaScript that transforms each document (this); throw 'skip' skips it; @FILE reads the script from a file")
 	cmd.Flags().StringVar(&f.format, "format", "", "dump, lines or csv")

@@ -50,7 +50,7 @@ that restore. For any other target with several databases, it lists them, and yo
 	flagSet.StringVar(&f.databaseKeyFile, "database-key", "", "`file` with the key that encrypts the new database")
 	flagSet.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
 	flagSet.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
-	flagSet.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
+	flagSet.StringArrayVar(&f.ids, "id", nil, "restore only the document with this `ID`; can be repeated")
 	flagSet.StringVar(&f.collection, "collection", "", "restore only this collection")
 	flagSet.BoolVar(&f.preview, "preview", false, "with --id or --collection: print the documents as JSON, and change nothing")
 	flagSet.BoolVar(&f.onlyMissing, "only-missing", false, "with --id or --collection: keep the documents that exist")
