@@ -61,7 +61,8 @@ func (c Config) CheckPlainHTTPAllowed() error {
 		return nil
 	}
 	return c.refusedError("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
-		"start it with --secure and https addresses only, or set Security.UnsecuredAccessAllowed=Local if you mean it")
+		"start it with --secure or Setup.Mode=Secured, and https addresses only, "+
+		"or set Security.UnsecuredAccessAllowed=Local if you mean it")
 }
 
 // refusedError returns the error for a setting whose value is well-formed, but is refused for the
