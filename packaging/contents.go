@@ -90,7 +90,12 @@ func (b build) manPages() (pages []file, err error) {
 // entries, so that unpacking does not change the permissions of existing directories.
 func tarFile(b build) (file, error) {
 	files, err := b.installedFiles("/usr/local", "site-functions")
-	return file{b.name() + ".tar.gz", 0o644, gzipBytes(buildTar(withPrefix(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
+	return b.tarGzip(b.name()+".tar.gz", withPrefix(b.name()+"/", files)), err
+}
+
+// tarGzip returns a compressed tar archive of files.
+func (b build) tarGzip(name string, files []file) file {
+	return file{name, 0o644, gzipBytes(buildTar(files, b.time, nil), gzip.DefaultCompression)}
 }
 
 // zipFile builds the archive for Windows, which has only the binaries and the licenses.

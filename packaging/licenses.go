@@ -15,8 +15,8 @@ import (
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)([-._].*)?$`)
 
 // licenses returns Rookery's license and the licenses of everything in the binaries: Go, the linked
-// modules, and the Studio's libraries. It first builds a list with one line per component, which
-// has a title, a tab and a directory, and then reads the license files in each directory.
+// modules, the Studio's libraries and the stop words. It first builds a list with one line per
+// component, which has a title, a tab and a directory, and then reads the license files there.
 func (b build) licenses() ([]byte, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
 	netInfo, err := buildinfo.ReadFile(b.netBinary())
@@ -37,8 +37,9 @@ func (b build) licenses() ([]byte, error) {
 		return nil, err
 	}
 	var text []byte
-	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sourceDir, goRoot,
-		modules, filepath.Join(b.sourceDir, "studio", "dist"))) {
+	components := fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s\nStop words\t%s", b.sourceDir, goRoot, modules,
+		filepath.Join(b.sourceDir, "studio", "dist"), filepath.Join(b.sourceDir, "internal", "query", "text", "stopwords"))
+	for line := range strings.Lines(components) {
 		name, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		found, err := readLicenses(dir)
 		if err == nil && found == nil && name == "Go" { // Homebrew moves Go's license one level up

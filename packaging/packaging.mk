@@ -37,7 +37,7 @@ RELEASE_PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/a
 .PHONY: release
 release: PACKAGE_DIR = bin/release
 release: IMAGE = rookery:$(VERSION)
-release: ## build the packages of VERSION=v1.2.3 for RELEASE_PLATFORMS, the chart and the checksums in bin/release
+release: ## build the packages of VERSION=v1.2.3 for RELEASE_PLATFORMS, the chart, the manual and the checksums in bin/release
 	@[[ '$(VERSION)' =~ ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$$ ]] || { echo "give a version, as in: make release VERSION=v1.2.3"; exit 1; }
 	rm -rf bin/release
 	for platform in $(RELEASE_PLATFORMS); do \

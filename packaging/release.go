@@ -1,29 +1,30 @@
 package main
 
 import (
-	"compress/gzip"
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 )
 
-// completeRelease adds the chart and the checksums to the packages in dir.
+// completeRelease adds the chart, the manual with the deployment files, and the checksums to the
+// packages in dir.
 func (b build) completeRelease(dir string) error {
 	if err := b.inspect(); err != nil {
 		return err
 	}
-	chart, err := b.chartArchive()
+	files, err := b.manualAndDeploymentFiles()
 	if err != nil {
 		return err
 	}
-	if err := writeFiles(dir, chart); err != nil {
+	manual := "rookery-" + b.version + "-manual"
+	if err := writeFiles(dir, b.chartArchive(files), b.tarGzip(manual+".tar.gz", withPrefix(manual+"/", files))); err != nil {
 		return err
 	}
-	packages, err := readTree(dir)
+	packages, err := readTree(dir, ".")
 	if err != nil {
 		return err
 	}
@@ -39,35 +40,58 @@ var (
 	chartImageLines  = regexp.MustCompile(`(?m)^  repository: .*\n  tag: .*`)
 )
 
-// chartArchive packs the Helm chart, with the version and the image of the release.
-func (b build) chartArchive() (file, error) {
-	version, image := strings.TrimPrefix(b.version, "v"), imageName.FindStringSubmatch(b.image)
+// chartDir is the directory of the Helm chart in the repository.
+const chartDir = "deploy/helm/rookery/"
+
+// manualAndDeploymentFiles returns the manual and the files of deploy, with their names in the
+// repository. The deployment files name the version and the image of the release.
+func (b build) manualAndDeploymentFiles() (files []file, err error) {
+	image := imageName.FindStringSubmatch(b.image)
 	if image == nil {
-		return file{}, fmt.Errorf("invalid image name %q", b.image)
+		return nil, fmt.Errorf("invalid image name %q", b.image)
 	}
-	files, err := readTree(filepath.Join(b.sourceDir, "deploy", "helm", "rookery"))
+	files, err = readTree(b.sourceDir, "ARCHITECTURE.md", "CHANGELOG.md", "LICENSE", "README.md", "SECURITY.md", "deploy", "docs")
 	for i, f := range files {
 		switch f.name {
-		case "Chart.yaml":
-			files[i].data = chartVersionLine.ReplaceAllLiteral(f.data, fmt.Appendf(nil, "version: %s\nappVersion: %q", version, b.version))
-		case "values.yaml":
+		case chartDir + "Chart.yaml":
+			files[i].data = chartVersionLine.ReplaceAllLiteral(f.data, fmt.Appendf(nil, "version: %s\nappVersion: %q", b.chartVersion(), b.version))
+		case chartDir + "values.yaml":
 			files[i].data = chartImageLines.ReplaceAllLiteral(f.data, fmt.Appendf(nil, "  repository: %q\n  tag: %q", image[1]+image[2], image[3]))
+		case "deploy/compose.yaml", "deploy/maintenance-pod.yaml":
+			files[i].data = bytes.ReplaceAll(f.data, []byte("rookery:latest"), []byte(b.image))
 		}
 	}
-	packed := gzipBytes(buildTar(withPrefix("rookery/", files), b.time, nil), gzip.DefaultCompression)
-	return file{"rookery-" + version + ".tgz", 0o644, packed}, err
+	return files, err
 }
 
-// readTree returns the files below dir, in lexical order.
-func readTree(dir string) (files []file, err error) {
-	tree := os.DirFS(dir)
-	err = fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
+func (b build) chartVersion() string { return strings.TrimPrefix(b.version, "v") }
+
+// chartArchive packs the Helm chart and the license, which it takes from files.
+func (b build) chartArchive(files []file) file {
+	var chart []file
+	for _, f := range files {
+		if name, ok := strings.CutPrefix(f.name, chartDir); ok || name == "LICENSE" {
+			chart = append(chart, file{"rookery/" + name, f.mode, f.data})
 		}
-		data, err := fs.ReadFile(tree, name)
-		files = append(files, file{name, 0o644, data})
-		return err
-	})
-	return files, err
+	}
+	return b.tarGzip("rookery-"+b.chartVersion()+".tgz", chart)
+}
+
+// readTree returns the files at or below each of the roots in dir, with names relative to dir.
+func readTree(dir string, roots ...string) (files []file, err error) {
+	tree := os.DirFS(dir)
+	for _, root := range roots {
+		err := fs.WalkDir(tree, root, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			data, err := fs.ReadFile(tree, name)
+			files = append(files, file{name, 0o644, data})
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }

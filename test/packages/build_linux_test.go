@@ -102,7 +102,12 @@ func TestRelease_IsReproducibleAndInstalls(t *testing.T) {
 	dir = filepath.Join(dir, "bin/release")
 	wantContains(t, sh(t, dir, "sha256sum --check SHA256SUMS"), ".deb: OK", ".tar.gz: OK", ".oci.tar: OK", "rookery-1.2.3.tgz: OK")
 	wantContains(t, sh(t, dir, "tar -xzOf *.tgz rookery/Chart.yaml rookery/values.yaml"), "version: 1.2.3", `tag: "v1.2.3"`)
+	wantContains(t, sh(t, dir, "tar -xzOf *.tgz rookery/LICENSE"), "Apache License")
+	wantContains(t, sh(t, t.TempDir(), `tar -xzf "$1"/rookery-v1.2.3-manual.tar.gz --strip-components=1
+		grep -H image: deploy/*.yaml; ls deploy/helm/rookery/Chart.yaml deploy/prometheus/rules.yml docs/reference/settings.md`, dir),
+		"${ROOKERY_IMAGE:-rookery:v1.2.3}", "image: rookery:v1.2.3")
 	root := newDebian(t)
 	installDeb(t, root, filepath.Join(dir, sh(t, dir, "echo *.deb")))
-	wantContains(t, shInRoot(t, root, "rookery-net --help; rookery version; cat /usr/share/doc/rookery/copyright"), "v1.2.3", "go-oidc")
+	wantContains(t, shInRoot(t, root, "rookery-net version; rookery version; cat /usr/share/doc/rookery/copyright"),
+		"rookery-net v1.2.3", "rookery v1.2.3", "go-oidc", "Jacques Savoy")
 }
