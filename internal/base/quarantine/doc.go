@@ -6,7 +6,8 @@
 //
 // An item that was running at a crash is a suspect. A suspect of two crashes is tested: it waits
 // until the node has run much longer than it did between the crashes, and then runs while no other
-// test does. Only a crash during that test quarantines the item. See ADR 0171.
+// test does. Only a crash during that test quarantines the item. After a crash at which no item was
+// running, the suspects get another try without waiting. See ADR 0171.
 //
 // The package starts no goroutines. Its only lock is Registry.mu.
 package quarantine

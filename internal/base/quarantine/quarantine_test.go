@@ -117,6 +117,41 @@ func TestGuard_SparesSlowItem(t *testing.T) {
 	})
 }
 
+func TestGuard_ResumesWorkOnNodeThatKeepsBeingKilled(t *testing.T) {
+	n, work := newNode(), quarantine.Work{Name: "cleanup"}
+	const uptime = 5 * time.Second
+	for range 2 { // Two kills happen to hit a harmless item.
+		n.start(true)
+		if err := n.Guard(work).Begin(item(1)); err != nil {
+			t.Fatal(err)
+		}
+		n.now = n.now.Add(uptime)
+	}
+	n.start(true)
+	if err := n.begin(n.Guard(work), item(1), uptime); !errors.Is(err, quarantine.ErrPostponed) {
+		t.Fatalf("Begin after two crashes on the item = %v, want ErrPostponed", err)
+	}
+	n.start(true)
+	if err := n.Guard(work).Begin(item(1)); err != nil {
+		t.Errorf("Begin after a crash without the item = %v, want another try", err)
+	}
+}
+
+func TestGuard_FindsFatalItemsOfTwoTasks(t *testing.T) {
+	n := newNode()
+	works := []quarantine.Work{{Name: "first"}, {Name: "second"}}
+	for crashes := 0; len(n.List()) < len(works); crashes++ {
+		if crashes == 20 {
+			t.Fatalf("after %d crashes, quarantined = %v, want both items", crashes, n.List())
+		}
+		n.start(true)
+		isFatal := func(w quarantine.Work) bool { return n.Guard(w).Begin(item(1)) == nil }
+		for end := n.now.Add(time.Hour); !slices.ContainsFunc(works, isFatal) && n.now.Before(end); {
+			n.now = n.now.Add(time.Second)
+		}
+	}
+}
+
 func TestGuard_WritesOnlySoonAfterCrash(t *testing.T) {
 	n := newNode()
 	if n.start(false); n.Guard(quarantine.Work{}) != nil || len(n.fs.Files()) > 0 {

@@ -103,16 +103,22 @@ func Open(o Options) *Registry {
 		r.running = file
 		r.logError(file.Truncate(0))
 	}
+	wasIdle := true
 	for text := range slices.Chunk(slots, slotBytes) {
 		var s slot
 		text, _, _ = bytes.Cut(text, []byte("\n"))
 		if json.Unmarshal(text, &s) == nil && s.BootID == o.BootID {
 			r.countCrash(&s)
+			wasIdle = false
 		}
 	}
 	for _, s := range r.state.Suspects {
 		s.IntervalMax = max(s.IntervalMax, r.startedAt.Sub(s.StartedAt))
 		s.StartedAt = r.startedAt
+		if wasIdle {
+			// The crashes have another cause, which may never leave time for a test. Allow another try.
+			s.Crashes = min(s.Crashes, crashesBeforeTest-1)
+		}
 	}
 	if len(r.state.Suspects)+len(r.state.Quarantined) > 0 {
 		r.logError(r.saveLocked())
