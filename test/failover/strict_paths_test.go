@@ -3,6 +3,7 @@ package failover_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -20,25 +21,27 @@ func bulkAttachments(prefix string, sizesInMiB ...int) string {
 		commands = append(commands,
 			fmt.Sprintf(`{"Id":%q,"Type":"PUT","Document":%s}`, id, itemDoc),
 			fmt.Sprintf(`{"Id":%q,"Type":"AttachmentPUT","Name":"a","ContentLength":%d}`, id, size<<20)+
-				strings.Repeat(fmt.Sprint(i), size<<20))
+				strings.Repeat(fmt.Sprintf("%04d", i), size<<20/4))
 	}
 	return "[" + strings.Join(commands, ",") + "]"
 }
 
-// Each operation would write 36 MiB in one transaction.
+// Each operation would write 36 MiB in one transaction. The attachments are small, because large ones
+// do not count towards its limit.
 func TestStrict_OperationsSplitLargeTransactions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes 200 MiB to each node")
 	}
 	synctest.Test(t, func(t *testing.T) {
+		const count = 36
 		c := newStrictCluster(t)
 		f := func(request, body string, wantStatus int) {
 			t.Helper()
 			<-time.After(2 * time.Second)
 			c.wantAcknowledged("a", request, body)
-			for i := range 3 {
+			for i := range count {
 				status, content := c.send("b", fmt.Sprint("GET /databases/shop/attachments?name=a&id=items/", i), "")
-				if status != wantStatus || status == http.StatusOK && len(content) != 12<<20 {
+				if status != wantStatus || status == http.StatusOK && len(content) != 1<<20 {
 					t.Fatalf("after %s, attachment %d: status %d, %d bytes, want %d", request, i, status, len(content), wantStatus)
 				}
 			}
@@ -47,7 +50,7 @@ func TestStrict_OperationsSplitLargeTransactions(t *testing.T) {
 			t.Helper()
 			f("DELETE /databases/shop/queries", `{"Query":"from Items"}`, http.StatusNotFound)
 		}
-		f("POST /databases/shop/bulk_insert", bulkAttachments("items/", 12, 12, 12), http.StatusOK)
+		f("POST /databases/shop/bulk_insert", bulkAttachments("items/", slices.Repeat([]int{1}, count)...), http.StatusOK)
 		dump := c.mustDo("a", "POST", "/databases/shop/smuggler/export", `{"OperateOnTypes":"Documents,Attachments"}`)
 		c.wantAcknowledged("a", "POST /databases/shop/admin/backup", `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"/b"}}`)
 		deleteAll()
@@ -61,8 +64,15 @@ func TestStrict_OperationsSplitLargeTransactions(t *testing.T) {
 		deleteAll()
 		f("POST /databases/shop/revisions/revert", `{"Time":"`+beforeDeletion+`"}`, http.StatusOK)
 
-		c.wantError("a", "POST /databases/shop/bulk_insert", bulkAttachments("more/", 1, 33, 1),
-			http.StatusRequestEntityTooLarge, "commands stored before the error: 3")
+		c.wantAcknowledged("a", "POST /databases/shop/bulk_insert", bulkAttachments("large/", 33))
+		if _, content := c.send("b", "GET /databases/shop/attachments?name=a&id=large/0", ""); len(content) != 33<<20 {
+			t.Errorf("the large attachment has %d bytes, want 33 MiB", len(content))
+		}
+		put := func(id string, size int) string {
+			return fmt.Sprintf(`{"Id":%q,"Type":"PUT","Document":{"Text":%q}}`, id, strings.Repeat("x", size))
+		}
+		c.wantError("a", "POST /databases/shop/bulk_insert", "["+put("more/0", 1)+","+put("more/1", 33<<20)+","+put("more/2", 1)+"]",
+			http.StatusRequestEntityTooLarge, "commands stored before the error: 1")
 		c.wantError("b", "GET /databases/shop/docs?id=more/2", "", http.StatusNotFound, "")
 	})
 }
