@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
@@ -325,9 +326,7 @@ func testKeyStreams(t *testing.T, proxy *interceptor) { //nolint:thelper // this
 	insert := store.BulkInsert(t.Context())
 	must(t, insert.Store(t.Context(), &user{}, "users/2"))
 	must(t, insert.Close())
-	if testing.Short() {
-		return // the rest waits for the server's periodic check for revoked keys
-	}
+	tiertest.Medium(t) // The rest waits for the server's periodic check for revoked keys.
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for _, err = range store.Changes(ctx, client.Documents("other/")) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
@@ -16,23 +17,28 @@ import (
 // receives all of it.
 func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	// Not parallel: it measures the heap.
-	if testing.Short() {
-		t.Skip("sends a document of 16 MiB many times")
-	}
+	tiertest.Medium(t)
 	const size, clients = 16 << 20, 3 // The document is larger than the socket buffers.
 	n := apitest.Start(t)
 	text := strings.Repeat("0123456789abcdef", size/16)
-	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","N":1,"@metadata":{"Mine":1}}`)
-	heapBytes := func() uint64 {
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","N":1,"@metadata":{"Mine":1,"@collection":"Logs"}}`)
+	heapBytes := func() int64 {
 		runtime.GC()
 		runtime.GC() // the second cycle frees the contents of sync.Pools
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
-		return m.HeapAlloc
+		return int64(m.HeapAlloc)
 	}
-	checkPath := func(path string) {
+	unreservedBytes := func() int64 {
+		bytes := heapBytes()
+		for _, account := range n.Server.Memory().Stats().Holders {
+			bytes -= account.HeldBytes
+		}
+		return bytes
+	}
+	check := func(path string, measure func() int64) {
 		t.Helper()
-		before := heapBytes()
+		before := measure()
 		var responses []*http.Response
 		for range clients {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.URL+path, http.NoBody)
@@ -47,10 +53,10 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 			defer func() { _ = resp.Body.Close() }()
 			responses = append(responses, resp) //nolint:bodyclose // the body is closed above
 		}
-		current := heapBytes()
+		current := measure()
 		// Retry until the server has filled the socket buffers and blocks.
 		for tries := 0; current > before+size && tries < 300; tries++ {
-			current = heapBytes()
+			current = measure()
 		}
 		if current > before+size {
 			t.Errorf("%s: the heap grew for %d slow clients by %d bytes, want at most the document size %d", path, clients, current-before, size)
@@ -58,14 +64,24 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 		for _, resp := range responses {
 			got, err := io.ReadAll(resp.Body)
 			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","N":1,"@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
-				t.Errorf("%s: read %d bytes with error %v, want the complete document", path, len(got), err)
+				t.Errorf("%s: read %.300q (%d bytes) with error %v, want the complete document", path, got, len(got), err)
 			}
-			if length := resp.Header.Get("Content-Length"); strings.Contains(path, "?id=") && length != fmt.Sprint(len(got)) {
+			if length := resp.Header.Get("Content-Length"); strings.HasSuffix(path, "?id=large") && length != fmt.Sprint(len(got)) {
 				t.Errorf("Content-Length is %q, the body has %d bytes", length, len(got))
 			}
 		}
 	}
-	checkPath(apitest.DocsPath + "?id=large")
+	queryPath := func(query string) string {
+		return "/databases/db1/queries?waitForNonStaleResults=true&query=" + url.QueryEscape(query)
+	}
+	check(apitest.DocsPath+"?id=large", heapBytes)
+	check(queryPath("from @all_docs"), heapBytes)
+	// These responses do keep the document, so the memory budget must count it.
+	check(apitest.DocsPath+"?id=large&include=Other", unreservedBytes)
+	check(queryPath("from Logs a join Logs b on id(b) = id(a) select b"), unreservedBytes)
+	if testing.Short() {
+		return
+	}
 	for _, query := range []string{
 		"from @all_docs",
 		"from @all_docs where id() = 'large'",
@@ -77,13 +93,13 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 		"from @all_docs order by N",
 		"from @all_docs order by N + 1",
 	} {
-		checkPath("/databases/db1/queries?waitForNonStaleResults=true&query=" + url.QueryEscape(query))
+		check(queryPath(query), heapBytes)
 		if !strings.Contains(query, "include") {
-			checkPath("/databases/db1/streams/queries?query=" + url.QueryEscape(query))
+			check("/databases/db1/streams/queries?query="+url.QueryEscape(query), heapBytes)
 		}
 	}
-	checkPath(apitest.DocsPath + "?startsWith=l")
-	checkPath("/databases/db1/streams/docs?startsWith=l")
+	check(apitest.DocsPath+"?startsWith=l", heapBytes)
+	check("/databases/db1/streams/docs?startsWith=l", heapBytes)
 }
 
 // Concurrent requests share pooled buffers, and each must see only its own document. The sizes
