@@ -50,10 +50,10 @@ type byQueryTrial struct {
 }
 
 // show counts the matches, and prints the hints, and a warning if the count is stale.
-func (t byQueryTrial) show(cmd *cobra.Command) (byQueryPreview, error) {
+func (t byQueryTrial) show(ctx context.Context, cmd *cobra.Command) (byQueryPreview, error) {
 	query := maps.Clone(t.query)
 	query["WaitForNonStaleResults"] = !t.allowStale
-	preview, err := t.send(cmd.Context(), t.db, query)
+	preview, err := t.send(ctx, t.db, query)
 	if err != nil {
 		return byQueryPreview{}, err
 	}

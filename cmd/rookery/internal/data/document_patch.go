@@ -134,7 +134,7 @@ func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, tr
 	if yes, _ := cmd.Flags().GetBool("yes"); yes {
 		shown = trial.showHints(cmd)
 	} else {
-		preview, err := trial.show(cmd)
+		preview, err := trial.show(cmd.Context(), cmd)
 		if err != nil {
 			return err
 		}
@@ -180,7 +180,7 @@ func newPatchByQueryCommand() *cobra.Command {
 					o := cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}
 					return flags.confirmAndRun(cmd, o, trial, "patched")
 				}
-				preview, err := trial.show(cmd)
+				preview, err := trial.show(cmd.Context(), cmd)
 				if err != nil {
 					return err
 				}
@@ -203,7 +203,7 @@ func newDeleteByQueryCommand() *cobra.Command {
 					o := cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}
 					return flags.confirmAndRun(cmd, o, trial, "deleted")
 				}
-				preview, err := trial.show(cmd)
+				preview, err := trial.show(cmd.Context(), cmd)
 				preview.warnIfRefused(cmd)
 				return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", preview.TotalResults)
 			}))

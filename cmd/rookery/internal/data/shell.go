@@ -27,7 +27,7 @@ func newShellCommand() *cobra.Command {
 		Short: "Open an interactive query shell",
 		Long: `Run queries interactively. Press Enter to run a query. It continues on the next line while a bracket or quote is open, or if
 the line ends with "\". Press Tab to complete keywords, collections, indexes and fields. Type .help for all commands.
-Ctrl-C cancels a running query, and answers a question with no.
+Ctrl-C cancels a running query or preview, and answers a question with no.
 
 A query with "update", and the commands .put and .delete, show what will change, and then ask. They need write access.
 

@@ -3,6 +3,7 @@ package data
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,9 +22,18 @@ const (
 	exactDeletesMax = 10_000
 )
 
+// showTrial runs the preview of a write by query, which may wait for an index for a long time.
+func (s *shell) showTrial(trial byQueryTrial) (preview byQueryPreview, err error) {
+	err = s.cancelOnInterrupt(s.cmd.Context(), func(ctx context.Context) (err error) {
+		preview, err = trial.show(ctx, s.cmd)
+		return err
+	})
+	return preview, err
+}
+
 func (s *shell) patchByQuery(text string) error {
 	query := cli.Object{"Query": text, "QueryParameters": s.params}
-	preview, err := byQueryTrial{db: s.db, query: query, send: sendPatchTrial}.show(s.cmd)
+	preview, err := s.showTrial(byQueryTrial{db: s.db, query: query, send: sendPatchTrial})
 	if err != nil {
 		return err
 	}
@@ -43,14 +53,17 @@ func (s *shell) patchByQuery(text string) error {
 
 func (s *shell) deleteByQuery(text string) error {
 	query := cli.Object{"Query": text, "QueryParameters": s.params}
-	preview, err := byQueryTrial{db: s.db, query: query, send: sendDeleteTrial}.show(s.cmd)
+	preview, err := s.showTrial(byQueryTrial{db: s.db, query: query, send: sendDeleteTrial})
 	if err != nil {
 		return err
 	}
 	var page struct{ Results []documentVersion }
 	firstPage := cli.Object{"Query": text, "QueryParameters": s.params, "PageSize": exactDeletesMax}
 	params := cli.Params("metadataOnly", "true", "allowHints", "true")
-	if err := s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/queries", params, firstPage, &page); err != nil {
+	err = s.cancelOnInterrupt(s.cmd.Context(), func(ctx context.Context) error {
+		return s.db.SendJSON(ctx, http.MethodPost, "/queries", params, firstPage, &page)
+	})
+	if err != nil {
 		return err
 	}
 	for _, doc := range page.Results[:min(len(page.Results), previewIDsMax)] {
@@ -91,7 +104,9 @@ type documentVersion struct {
 // loadDocument returns nil if the document does not exist.
 func (s *shell) loadDocument(id string) (doc json.RawMessage, version documentVersion, err error) {
 	var loaded struct{ Results [1]json.RawMessage }
-	err = s.db.Get(s.cmd.Context(), "/docs", cli.Params("id", id), &loaded)
+	err = s.cancelOnInterrupt(s.cmd.Context(), func(ctx context.Context) error {
+		return s.db.Get(ctx, "/docs", cli.Params("id", id), &loaded)
+	})
 	if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotFound {
 		return nil, version, nil
 	}
