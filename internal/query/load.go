@@ -123,19 +123,25 @@ func (r *Result) loadRelated(id string) (*docstore.Document, error) {
 	if ok {
 		found = &doc
 	}
-	if err := r.reserveForRow(len(doc.Data)); err != nil {
+	entryBytes := documentBytes + len(id) + len(doc.Data)
+	if err := r.reserveForRow(entryBytes); err != nil {
 		return nil, err
 	}
-	bytesMax := min(relatedCacheBytesMax, memory.FromContext(r.ctx).BytesMax()/relatedCacheShare)
-	isFull := len(r.relatedCache) >= relatedCacheMax || int64(r.relatedCacheBytes) >= bytesMax
-	if r.plan.stages != nil {
-		isFull = int64(r.relatedCacheBytes) >= joinCacheFactor*bytesMax
-		r.relatedCacheBytes += documentBytes + len(id)
-	}
-	if r.relatedCache == nil || isFull {
+	if r.relatedCache == nil || r.isRelatedCacheFull() {
 		r.relatedCache, r.relatedCacheBytes = make(map[string]*docstore.Document), 0
 	}
 	r.relatedCache[id] = found
-	r.relatedCacheBytes += len(doc.Data)
+	r.relatedCacheBytes += entryBytes
 	return found, nil
+}
+
+// isRelatedCacheFull reports whether the cache must be emptied before it takes another document. The
+// cache of a join is large, so it also gives way to requests that wait for memory.
+func (r *Result) isRelatedCacheFull() bool {
+	account, size := memory.FromContext(r.ctx), int64(r.relatedCacheBytes)
+	bytesMax := min(relatedCacheBytesMax, account.BytesMax()/relatedCacheShare)
+	if r.plan.stages == nil {
+		return size >= bytesMax || len(r.relatedCache) >= relatedCacheMax
+	}
+	return size >= joinCacheFactor*bytesMax || size >= bytesMax && account.IsContended()
 }

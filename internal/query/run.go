@@ -83,8 +83,8 @@ type Result struct {
 	sharedSteps  *atomic.Int64 // in a worker, the same for all finished blocks
 	// for a subscription: scripts run at low priority, each with its own step budget
 	background bool
-	// relatedCacheBytes is the total size of the documents in relatedCache. It is limited
-	// because they may occupy heap memory, as a decompressed document does.
+	// relatedCacheBytes is the total size of the entries of relatedCache. It is limited
+	// because their documents may occupy heap memory, as a decompressed document does.
 	relatedCacheBytes int
 	scoresSimilarity  bool // the condition contains moreLikeThis
 	skipsBodies       bool // see SkipUnusedBodies
