@@ -65,16 +65,18 @@ type epochGuard struct {
 	// sentExternally is the highest position sent to any database outside the group since the
 	// database was opened.
 	sentExternally int64
+	// sentEtags and acknowledgedEtags are keyed by the peer's tag, because a link reaches a node's new
+	// replica under the ID of the old one until this node has applied the replacement.
+	sentEtags         map[string]int64 // the highest position sent since the database was opened
+	acknowledgedEtags map[string]int64 // the highest sent position that the peer has acknowledged
 
 	// The maps below are keyed by the peer's replica ID.
 	//
 	// verifiedPeers is true for a peer that has nothing newer than this replica's files, and on
 	// which no earlier session can still store a batch.
-	verifiedPeers     map[string]bool
-	attemptedPeers    map[string]bool  // the first handshake has ended, whatever the result
-	changed           chan struct{}    // closed and replaced when attemptedPeers grows
-	sentEtags         map[string]int64 // the highest position sent since the database was opened
-	acknowledgedEtags map[string]int64 // the highest sent position that the peer has acknowledged
+	verifiedPeers  map[string]bool
+	attemptedPeers map[string]bool // the first handshake has ended, whatever the result
+	changed        chan struct{}   // closed and replaced when attemptedPeers grows
 }
 
 func newEpochGuard(s *Set) *epochGuard {
@@ -208,17 +210,17 @@ func containsAll(set map[string]bool, keys []string) bool {
 }
 
 // recordSent records the end position of a batch before it is sent.
-func (g *epochGuard) recordSent(replica string, to bundle.Position) {
+func (g *epochGuard) recordSent(tag string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sentEtags[replica] = max(g.sentEtags[replica], to.Own, to.Relayed)
+	g.sentEtags[tag] = max(g.sentEtags[tag], to.Own, to.Relayed)
 }
 
 // recordAcknowledged records the end position of a batch that a peer has stored.
-func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
+func (g *epochGuard) recordAcknowledged(tag string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.acknowledgedEtags[replica] = max(g.acknowledgedEtags[replica], to.Own)
+	g.acknowledgedEtags[tag] = max(g.acknowledgedEtags[tag], to.Own)
 }
 
 // verify compares a peer's response to the handshake with what this replica has written, and
@@ -260,7 +262,7 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if received <= max(g.etagAtOpen, g.sentEtags[peer.ReplicaID]) && known <= last {
+	if received <= max(g.etagAtOpen, g.sentEtags[peer.Tag]) && known <= last {
 		g.verifiedPeers[peer.ReplicaID] = !response.Busy
 		if isSkipped {
 			return bundle.Position{}, nil

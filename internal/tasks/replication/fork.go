@@ -32,6 +32,7 @@ type forkCommand struct {
 	next docstore.Epoch
 	// IDs of the other replicas
 	peers []string
+	set   *Set
 }
 
 // Run forks the store. It also resets this replica's positions in the peers' feeds, so that they
@@ -46,7 +47,14 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 	}
-	return nil
+	if !c.set.opts.DB.IsStrict() {
+		return nil
+	}
+	// The reissued writes are not in the log. A write set of their epoch would make the peers count
+	// them as received.
+	last, err := store.LastEtag(tx)
+	c.set.StartEpoch(last)
+	return err
 }
 
 // SizeBytes returns 0 because the command carries no documents.
@@ -87,7 +95,7 @@ func (g *epochGuard) needsFork(settled changevector.Vector) bool {
 // epoch is reissued. received is the highest etag of this replica that the peer has.
 func (g *epochGuard) planForkLocked(peer Member, received int64, peerKnown changevector.Vector) {
 	tag, id := g.set.opts.DB.Store().LastWriter()
-	lastValidEtag := max(g.etagAtOpen, g.acknowledgedEtags[peer.ReplicaID])
+	lastValidEtag := max(g.etagAtOpen, g.acknowledgedEtags[peer.Tag])
 	isReused := g.decided && received > g.epochAfter && peerKnown.Etag(tag, id) > lastValidEtag
 	if g.isEpochShadowedLocked(peerKnown) {
 		lastValidEtag, isReused = 0, true
@@ -111,7 +119,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 	if isRunning {
 		return errForked
 	}
-	planned.peers = g.set.linkedReplicas()
+	planned.peers, planned.set = g.set.linkedReplicas(), g.set
 	// not cancelable, because the outcome must be known
 	err := g.set.opts.DB.Do(context.WithoutCancel(ctx), planned)
 

@@ -382,7 +382,7 @@ func (s *session) sendBatch(ctx context.Context, b *batch) error {
 		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
 	s.spans.add(b)
-	s.set.epochs.recordSent(s.member.ReplicaID, b.To)
+	s.set.epochs.recordSent(s.member.Tag, b.To)
 	memory.CollectBefore(int64(len(b.items)))
 	message := appendBatch(nil, b)
 	b.items = nil
@@ -476,7 +476,7 @@ func (s *session) handleAck(a ack) error {
 	}
 	s.peerKnown = known
 	s.spans.acknowledge(1)
-	s.set.epochs.recordAcknowledged(s.member.ReplicaID, a.To)
+	s.set.epochs.recordAcknowledged(s.member.Tag, a.To)
 	if a.Hold {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}

@@ -1,6 +1,7 @@
 package replication_test
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 // snapshot returns a copy of the files of a running replica, like a snapshot of its disk. The copy
@@ -236,6 +238,58 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 		g.wantSame()
 		if after, _ := victim.document(t, "orders/new"); after.ChangeVector != before.ChangeVector {
 			t.Errorf("the document was reissued: its change vector is %s, want %s", after.ChangeVector, before.ChangeVector)
+		}
+	})
+}
+
+// While B has not applied the replacement of A's replica, it sends to the new replica under the ID of
+// the old one. The position that it gets after the update is no sign of a rollback.
+func TestSet_DoesNotForkWhenPeerGetsItsNewID(t *testing.T) {
+	withGroup(t, 2, func(g *group) {
+		t, b := g.t, g.replicas[1]
+		g.network.Cut("B")
+		g.rollBack(b, b.snapshot())
+		b.set.SetMembers([]replication.Member{{Tag: "A", ReplicaID: replicaID(99)}})
+		g.network.Heal("B")
+		b.put(t, "docs/1", `{}`)
+		g.wantSame()
+		before, _ := b.document(t, "docs/1")
+		b.set.SetMembers([]replication.Member{{Tag: "A", ReplicaID: replicaID(0)}})
+		advanceTime(time.Minute)
+		g.wantSame()
+		if after, _ := b.document(t, "docs/1"); after.ChangeVector != before.ChangeVector {
+			t.Errorf("the document was reissued: its change vector is %s, want %s", after.ChangeVector, before.ChangeVector)
+		}
+	})
+}
+
+// localSequencer makes a database strict. It supports only the commands that need no log.
+type localSequencer struct{ database.Sequencer }
+
+func (localSequencer) IsStrict() bool { return true }
+
+func (localSequencer) NewContext() (context.Context, context.CancelFunc) {
+	return context.WithCancel(context.Background())
+}
+
+// A replica that applies a write set counts all earlier writes of the same epoch as received, so no
+// write set may continue the epoch of the reissued writes.
+func TestSet_EndsEpochOfForkInStrictDatabase(t *testing.T) {
+	withGroup(t, 2, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
+		b.put(t, "docs/first", `{}`)
+		g.wantSame()
+		g.network.Cut("B")
+		advanceTime(time.Minute)
+		deliverFromTwin(t, b, a, func(twin *testReplica) { twin.put(t, "docs/lost", `{}`) })
+		b.put(t, "docs/new", `{}`)
+		before, _ := b.document(t, "docs/new")
+		b.db.SetSequencer(localSequencer{})
+		g.network.Heal("B")
+		g.wantSame()
+		after, _ := a.document(t, "docs/new")
+		if id := b.db.Store().WriterID(); after.ChangeVector == before.ChangeVector || strings.Contains(after.ChangeVector, id) {
+			t.Errorf("%s was reissued as %s, want a new epoch other than that of the next write, %s", before.ChangeVector, after.ChangeVector, id)
 		}
 	})
 }
