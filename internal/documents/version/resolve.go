@@ -165,6 +165,11 @@ func (c *Change) replaceHead(old *Head, in *Incoming, cfg *docpolicy.Config) {
 	if len(c.Losers) > 0 {
 		c.Retention = cfg.ConflictRetention(c.CollectionKey)
 	}
+	if cfg.IsStrict && cfg.ReplicatesRetention {
+		// A retention record would be a write of this replica outside the log. Its next write set would
+		// make the other replicas count the record as received. The document's next write trims instead.
+		c.Retention = nil
+	}
 	if c.Deleted {
 		c.Lists = docrow.Extensions{}
 		if c.Flags &= docrow.Redundant; old.Exists() {

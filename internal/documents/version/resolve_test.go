@@ -150,3 +150,24 @@ func TestResolve_GivesTheSameHeadInEveryOrder(t *testing.T) {
 		}
 	}
 }
+
+// In a strict database, a retention record must be part of a write set.
+func TestResolve_LeavesRetentionToTheLogOfStrictDatabase(t *testing.T) {
+	t.Parallel()
+	newVersion := func(tag string) version.Version {
+		body, err := jsondoc.Parse(fmt.Appendf(nil, `{"node":%q}`, tag))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return version.Version{ID: "id", Vector: []byte(tag + ":1-" + databaseID), CollectionKey: docrow.KeyPrefix("a"), Body: body}
+	}
+	for _, isStrict := range []bool{false, true} {
+		cfg, head, v := groupConfig, headOf(newVersion("A")), newVersion("B")
+		cfg.IsStrict, cfg.ReplicatesRetention = isStrict, true
+		var c version.Change
+		version.Resolve(&c, &head, &version.Incoming{Version: v, ParsedVector: parseVector(t, v.Vector)}, &cfg)
+		if len(c.Losers) != 1 || c.Retention.HasLimits() == isStrict {
+			t.Errorf("strict %t: got %d conflict revisions and the retention %+v", isStrict, len(c.Losers), c.Retention)
+		}
+	}
+}
