@@ -10,7 +10,7 @@ const (
 	commandTextFactor = 3
 	// The least that a command and a delete take. Only these amounts can get a batch refused.
 	commandBytesMin = 656
-	deleteBytesMin  = 96
+	deleteBytesMin  = 64
 	// clusterWideCopies counts the copies of a cluster-wide transaction that exist at once, apart from
 	// the parsed body: its documents, its command, and those that the log stores and decodes.
 	clusterWideCopies = 5
