@@ -13,6 +13,8 @@ import (
 const (
 	replicaOne = "OneOneOneOneOneOneOneA"
 	replicaTwo = "TwoTwoTwoTwoTwoTwoTwoA"
+
+	epochEtagMax = 12
 )
 
 // epochIDs returns the IDs of two replicas and of several epochs of each. The IDs at even indexes
@@ -28,13 +30,22 @@ func epochIDs() []string {
 
 func drawEpochEntry(t *rapid.T) changevector.Entry {
 	id := rapid.SampledFrom(epochIDs()).Draw(t, "id")
-	return changevector.Entry{Tag: "A", Etag: rapid.Int64Range(1, 12).Draw(t, "etag"), DatabaseID: id}
+	return changevector.Entry{Tag: "A", Etag: rapid.Int64Range(1, epochEtagMax).Draw(t, "etag"), DatabaseID: id}
 }
 
 func drawEpochVector(t *rapid.T) (v changevector.Vector) {
 	for range rapid.IntRange(0, 20).Draw(t, "entries") {
 		e := drawEpochEntry(t)
 		v = v.With(e.Tag, e.Etag, e.DatabaseID)
+	}
+	return v
+}
+
+// withDisjointEtags gives each epoch of v its own range of etags, as the epochs of a real replica have.
+func withDisjointEtags(v changevector.Vector) changevector.Vector {
+	ids := epochIDs()
+	for i, e := range v {
+		v[i].Etag += int64(slices.Index(ids, e.DatabaseID)) * epochEtagMax
 	}
 	return v
 }
@@ -60,7 +71,7 @@ func TestNewEpochID_BelongsToItsReplica(t *testing.T) {
 }
 
 // A merged vector has at most EpochsMax+1 entries of a replica: EpochsMax epochs, and the replica's
-// own ID. The test also checks that both vectors contain their intersection.
+// own ID.
 func TestMerge_WithEpochsIsCommutativeAssociativeAndBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := drawEpochVector(t), drawEpochVector(t), drawEpochVector(t)
@@ -77,8 +88,23 @@ func TestMerge_WithEpochsIsCommutativeAssociativeAndBounded(t *testing.T) {
 		if n := len(merged.ReplicaEntries("A", replicaOne)); n > changevector.EpochsMax+1 {
 			t.Fatalf("Merge() = %v with %d entries of one replica, want at most EpochsMax+1", merged, n)
 		}
-		if intersection := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, intersection) || !containsVector(b, intersection) {
+	})
+}
+
+func TestIntersect_KeepsImpliedEpochs(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		draw := func() changevector.Vector { return withDisjointEtags(drawEpochVector(t)).Compact() }
+		common := draw()
+		a, b := changevector.Merge(common, draw()), changevector.Merge(common, draw())
+		intersection := changevector.Intersect(a, b)
+		if !slices.Equal(intersection, changevector.Intersect(b, a)) {
+			t.Fatal("Intersect is not commutative")
+		}
+		if !containsVector(a, intersection) || !containsVector(b, intersection) {
 			t.Fatalf("Intersect() = %v, want both vectors to contain it", intersection)
+		}
+		if got := changevector.Intersect(a, common); !slices.Equal(got, common) {
+			t.Fatalf("Intersect(%v, %v) = %v, want the second vector, which the first contains", a, common, got)
 		}
 	})
 }

@@ -112,21 +112,20 @@ func Union(a, b Vector) Vector {
 	return append(append(merged, a...), b...)
 }
 
-// Intersect returns the entries that both a and b list, each with the lesser of its two etags. That
-// is the greatest vector that both include, except that Intersect ignores the epochs that a vector
-// implies without listing them.
+// Intersect returns a vector that both a and b include. It has the lesser etag of each entry that
+// both list, and the epochs that one of them lists and the other implies. If one vector contains the
+// other, the result is therefore the lesser vector.
 func Intersect(a, b Vector) Vector {
 	var intersection Vector
-	for len(a) > 0 && len(b) > 0 {
-		switch c := compareKeys(a[0], b[0]); {
-		case c < 0:
-			a = a[1:]
-		case c > 0:
-			b = b[1:]
-		default:
-			e := a[0]
-			e.Etag = min(e.Etag, b[0].Etag)
-			intersection, a, b = append(intersection, e), a[1:], b[1:]
+	for _, e := range Union(a, b) {
+		i, inA := slices.BinarySearchFunc(a, e, compareKeys)
+		j, inB := slices.BinarySearchFunc(b, e, compareKeys)
+		switch {
+		case inA && inB:
+			e.Etag = min(a[i].Etag, b[j].Etag)
+			intersection = append(intersection, e)
+		case inA && b.implies(e), inB && a.implies(e):
+			intersection = append(intersection, e)
 		}
 	}
 	return intersection

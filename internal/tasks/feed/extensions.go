@@ -193,9 +193,9 @@ func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Sour
 	// are skipped, so a document that this replica lacks must be delivered as a row when it
 	// arrives.
 	for i := range p.cuts {
-		p.cuts[i].bound = limitTo(p.cuts[i].bound, known)
+		p.cuts[i].bound = withoutZeros(changevector.Intersect(p.cuts[i].bound, known))
 	}
 	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !changevector.ContainsLocalWrites(known, v) })
-	p.extensions, p.closedEtags, p.epoch = limitTo(p.extensions, known), nil, 0
+	p.extensions, p.closedEtags, p.epoch = withoutZeros(changevector.Intersect(p.extensions, known)), nil, 0
 	return nil
 }

@@ -107,18 +107,6 @@ func lowerEntry(v vector, limit changevector.Entry) {
 	}
 }
 
-// limitTo returns v without the writes that known lacks. Unlike changevector.Intersect, it keeps the
-// epochs that known only implies, so the result still implies the older ones.
-func limitTo(v, known vector) vector {
-	limited := slices.Clone(v)
-	for i, e := range limited {
-		if !known.Includes(e) {
-			limited[i].Etag = known.Etag(e.Tag, e.DatabaseID)
-		}
-	}
-	return withoutZeros(limited)
-}
-
 // limiter chooses, for each pending row, the entry of its vector that a cut must stay below. Any
 // entry would be correct, because a cut that is lower in even one entry does not contain the row.
 // The best entry excludes the fewest earlier rows from the cut, and usually the row has an entry
