@@ -99,12 +99,16 @@ func (db *DB) IsStrict() bool {
 func (db *DB) ProposedEtag() int64 { return db.proposedEtag.Load() }
 
 // LacksProposedWrites reports whether the database was closed without a write set of its own that
-// the log may have. The replica must then start an epoch when it is opened again.
+// the log may have, or before it had stored a new epoch. The replica must then start an epoch when it
+// is opened again.
 func (db *DB) LacksProposedWrites() bool { return db.lacksProposedWrites.Load() }
 
-// hasUnstoredEpoch reports whether the store has begun an epoch only in transactions that were
-// rolled back. The files then still continue the previous epoch, whose later etags the log may have.
+// hasUnstoredEpoch reports whether the store has started an epoch, but committed no write in it. The
+// files then still continue the previous epoch, which must not get further writes.
 func (db *DB) hasUnstoredEpoch() bool {
+	if db.store.Documents().HasPendingEpoch() {
+		return true
+	}
 	var authored changevector.Vector
 	err := db.env.View(func(tx *storage.ReadTx) (err error) {
 		authored, err = db.store.AuthoredVector(tx)

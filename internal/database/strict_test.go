@@ -143,6 +143,18 @@ func TestStrict_EpochThatWasRolledBackDoesNotCount(t *testing.T) {
 	f(nil, false)
 }
 
+// A fork ends its epoch, and the next process must not continue it.
+func TestStrict_EpochWithoutWritesIsStartedAgain(t *testing.T) {
+	t.Parallel()
+	db := openDB(t, memfs.New())
+	db.SetSequencer(&scriptedSequencer{})
+	id := changevector.NewEpochID(db.ID(), rand.New(rand.NewPCG(1, 2)))
+	db.Store().Documents().StartEpoch(docstore.Epoch{ID: id, After: 10})
+	if err := db.Close(); err != nil || !db.LacksProposedWrites() {
+		t.Errorf("Close = %v, and then LacksProposedWrites = false, want true", err)
+	}
+}
+
 // switchingSequencer stops being strict with the first call of Append.
 type switchingSequencer struct{ scriptedSequencer }
 

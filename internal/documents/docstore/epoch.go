@@ -79,6 +79,9 @@ func (s *Store) StartEpoch(epoch Epoch) {
 	s.epochs.next.Store(&epoch)
 }
 
+// HasPendingEpoch reports whether an epoch was started that no write has used yet.
+func (s *Store) HasPendingEpoch() bool { return s.epochs.next.Load() != s.epochs.current.Load() }
+
 // LastWriter returns the node tag and the ID under which this replica has last written. The ID
 // changes when an epoch begins, so a caller that combines it with an etag must read the etag first.
 // Otherwise it could pair the old ID with an etag of the new epoch.

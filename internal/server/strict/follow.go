@@ -88,6 +88,10 @@ func (r *Replica) step() error {
 
 // enter reports to the log which writes the replica had when it stopped writing on its own.
 func (r *Replica) enter(ctx context.Context, d *state.Database) error {
+	// Merges must follow the rules of strict mode first. The server calls Update once they do.
+	if !r.replica.DB.Store().Config().IsStrict {
+		return nil
+	}
 	// A batch that began before the switch has ended once a later command has.
 	if err := r.replica.DB.Do(ctx, &database.AdvanceKnown{}); err != nil {
 		return err
