@@ -46,7 +46,10 @@ func (c *Cache) compile(text string) (*Schema, error) {
 		return s, nil
 	}
 	c.account.ForceGrow(s.sizeBytes) // Schemas take precedence over the caches of indexes.
-	runtime.AddCleanup(s, c.account.Shrink, s.sizeBytes)
+	// The budget refers to the databases, and thus to s. A strong reference from the cleanup would keep
+	// all of them in memory after the server was closed.
+	account := weak.Make(c.account)
+	runtime.AddCleanup(s, func(n int64) { account.Value().Shrink(n) }, s.sizeBytes)
 	return s, nil
 }
 

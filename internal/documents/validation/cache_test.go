@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"testing"
+	"weak"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -32,4 +33,20 @@ func TestCache_EnforcesSchemasThatDoNotFit(t *testing.T) {
 			t.Errorf("schema %d: got %+v, %v", i, verdict, err)
 		}
 	}
+}
+
+// The budget of a server refers to its schemas, so a closed server would never be collected.
+func TestCache_SchemaDoesNotKeepTheBudgetAlive(t *testing.T) {
+	budget := memory.NewBudget(memory.BudgetOptions{LimitBytes: 64 << 20})
+	weakBudget := weak.Make(budget)
+	text := []byte(`{"ValidatorsPerCollection":{"a":{"Schema":"{}"}}}`)
+	set, err := validation.NewCache(budget).ParseConfiguration(text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	runtime.GC()
+	if weakBudget.Value() != nil {
+		t.Error("the budget is still reachable")
+	}
+	runtime.KeepAlive(set)
 }
