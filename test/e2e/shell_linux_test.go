@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -44,9 +43,7 @@ func startInTerminal(t *testing.T, args ...string) *terminal {
 	defer device.Close()
 
 	home := t.TempDir()
-	inputrc := filepath.Join(home, "inputrc") // This terminal does not report the position of its cursor.
-	check(os.WriteFile(inputrc, []byte("set cursor-position-probe off\n"), 0o600))
-	cmd.Env = append(os.Environ(), "TERM=xterm", "HOME="+home, "XDG_CONFIG_HOME="+home, "INPUTRC="+inputrc)
+	cmd.Env = append(os.Environ(), "TERM=xterm", "HOME="+home, "XDG_CONFIG_HOME="+home)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = device, device, device
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	check(cmd.Start())
@@ -86,7 +83,7 @@ func TestShell_KeepsTypedLettersAndSurvivesInterrupt(t *testing.T) {
 	term := startInTerminal(t, "shell", s.URL+"/shop")
 	term.await("shop> ")
 
-	const name = "Café Müller ÿ£ß 東京"
+	const name = "Café Müller ÿ£ß 東京 हिन्दी e\u0301 🇩🇪"
 	term.send(`.put people/zoë {"Name": "` + name + `"}` + "\r")
 	term.await(`This will save the document "people/zoë"`, "[y/N] ")
 	term.send("y\r")
@@ -102,4 +99,20 @@ func TestShell_KeepsTypedLettersAndSurvivesInterrupt(t *testing.T) {
 	if got := loaded.Results[0].Name; got != name {
 		t.Errorf("the shell stored the name %q, want %q", got, name)
 	}
+}
+
+func TestShell_KeepsPastedTabsAndLines(t *testing.T) {
+	markSmokeTest(t)
+	s := startServer(t, t.TempDir())
+	s.createDatabase(t, "shop")
+	term := startInTerminal(t, "shell", s.URL+"/shop", "--yes")
+	term.await("shop> ")
+	paste := func(text string) { term.send("\x1b[200~" + text + "\x1b[201~\r") }
+
+	paste(".put people/1 {\r\t\"N\": 1,\r\t\"@metadata\": {\"@collection\": \"People\"}\r}\r.put people/2 {}")
+	term.await(`Document "people/1" saved`, `Document "people/2" saved`, "shop> ")
+	paste(".delete from People\rwhere N = 2")
+	term.await("No documents match", "shop> ")
+	paste(`from People update { this.N = /[(]/.test("a") }`)
+	term.await("+ N: false", "shop> ")
 }

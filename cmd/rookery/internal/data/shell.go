@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"strings"
 
 	"github.com/reeflective/readline"
@@ -31,7 +30,8 @@ Ctrl-C cancels a running query or preview, and answers a question with no.
 
 A query with "update", and the commands .put and .delete, show what will change, and then ask. They need write access.
 
-If standard input is not a terminal, end each query with ";" at the end of a line. The first error stops the run.`,
+If standard input is not a terminal, end each query, also one after .delete, with ";" at the end of a line.
+The first error stops the run.`,
 		Example: "  rookery shell http://127.0.0.1:8080/Northwind",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,7 +47,10 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 			if in, ok := cmd.InOrStdin().(*os.File); ok && cli.IsTerminal(in) {
 				return s.runInteractive(cmd.Context())
 			}
-			return s.runScript(cmd.Context(), cmd.InOrStdin())
+			if err := s.runScript(cmd.Context(), cmd.InOrStdin()); !errors.Is(err, errQuit) {
+				return err
+			}
+			return nil
 		},
 	}
 	flags.register(cmd)
@@ -79,7 +82,7 @@ func (s *shell) runInteractive(ctx context.Context) error {
 		return err
 	}
 	editor.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
-	editor.AcceptMultiline = func(text []rune) bool { return isReadyToRun(string(text)) }
+	editor.AcceptMultiline = func(text []rune) bool { return isAcceptedByEnter(string(text)) }
 	editor.Completer = func(text []rune, cursor int) readline.Completions {
 		word, candidates := s.completer.complete(ctx, string(text[:cursor]))
 		// NoSort preserves the order of the candidates, in which fields come before keywords. Do
@@ -104,7 +107,7 @@ func (s *shell) runInteractive(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err = s.run(ctx, text); errors.Is(err, errQuit) {
+		if err = s.runScript(ctx, strings.NewReader(text)); errors.Is(err, errQuit) {
 			return nil
 		}
 		if err != nil {
@@ -113,70 +116,23 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	}
 }
 
-// newEditor returns a line editor for UTF-8 text. With its default settings, it would take the
-// characters from U+0080 to U+00FF, such as é, for keys that were pressed together with Alt.
-func newEditor(prompt string) (*readline.Shell, error) {
-	editor := readline.NewShell()
-	editor.Prompt.Primary(func() string { return prompt })
-	return editor, errors.Join(
-		editor.Config.Set("convert-meta", false),
-		editor.Config.Set("input-meta", true),
-		editor.Config.Set("output-meta", true),
-		editor.Config.Set("completion-ignore-case", true),
-	)
-}
-
-// readAnswer reads the answer to a question. Ctrl-C discards what was typed, and does not end the
-// process.
-func readAnswer(prompt string) (string, error) {
-	editor, err := newEditor(prompt)
-	if err != nil {
-		return "", err
-	}
-	line, err := editor.Readline()
-	if err != nil {
-		return "", err
-	}
-	return line, nil
-}
-
-// historyFile returns the path of the file that stores the queries of earlier sessions. It creates
-// the file if needed, accessible only to the user.
-func historyFile() (string, error) {
-	dir, err := os.UserConfigDir()
-	if err != nil {
-		return "", err
-	}
-	dir = filepath.Join(dir, "rookery")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", err
-	}
-	name := filepath.Join(dir, "history")
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return "", err
-	}
-	return name, f.Close()
-}
-
 // runScript runs the queries and dot commands from a file or a pipe, and stops at the first error.
-// A dot command is one line. A query ends with a line that ends in ";", or at the end of the input.
+// It also runs text from the editor, into which several of them may have been pasted.
 func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 4<<20) // the maximum query size that a server accepts
 	var text strings.Builder
-	for lines.Scan() {
+	for isFirst := true; lines.Scan(); isFirst = false {
 		line := strings.TrimRight(lines.Text(), " \t\r")
+		if isFirst {
+			line = strings.TrimPrefix(line, byteOrderMark)
+		}
 		text.WriteString(line)
 		text.WriteByte('\n')
-		isDotCommand := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
-		if !isDotCommand && (!strings.HasSuffix(line, ";") || endsInScript(text.String())) {
+		if !s.isWholeInput(text.String()) {
 			continue
 		}
 		if err := s.run(ctx, text.String()); err != nil {
-			if errors.Is(err, errQuit) {
-				return nil
-			}
 			return err
 		}
 		text.Reset()
@@ -187,26 +143,23 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	return s.run(ctx, text.String())
 }
 
-// endsInScript reports whether the ";" at the end of text belongs to an unfinished script.
-func endsInScript(text string) bool {
-	if isReadyToRun(text) {
-		return false
-	}
-	_, err := rql.Parse(text)
-	return err != nil
-}
-
 // run runs one input, which is a query or a dot command.
 func (s *shell) run(ctx context.Context, text string) error {
 	text = strings.TrimSpace(strings.ReplaceAll(text, "\\\n", "\n"))
 	if text == "" || text == ";" {
 		return nil
 	}
-	if command, ok := strings.CutPrefix(text, "."); ok {
-		name, rest, _ := strings.Cut(command, " ")
-		return s.runDotCommand(ctx, strings.ToLower(name), strings.TrimSpace(rest))
+	name, argument, isDotCommand := cutDotCommand(text)
+	isUpdate := false
+	if q, err := rql.Parse(text); err == nil {
+		isUpdate = q.Update != nil
 	}
-	if q, err := rql.Parse(text); err == nil && q.Update != nil && !s.flags.explain {
+	switch {
+	case s.flags.explain && (isUpdate || name == "put" || name == "delete"):
+		return cli.Usagef("nothing was changed: a shell with --explain does not write")
+	case isDotCommand:
+		return s.runDotCommand(ctx, name, argument)
+	case isUpdate:
 		return s.patchByQuery(text)
 	}
 	return s.cancelOnInterrupt(ctx, func(ctx context.Context) error { return s.runQuery(ctx, text) })
@@ -294,50 +247,4 @@ func (s *shell) runDotCommand(ctx context.Context, name, argument string) error 
 		return fmt.Errorf("unknown command .%s: type .help for a list", name)
 	}
 	return nil
-}
-
-// isReadyToRun reports whether text is a whole input: no bracket or quote is open outside of
-// comments, and text does not end with a backslash. If it is not, the editor continues on the next
-// line.
-func isReadyToRun(text string) bool {
-	if strings.HasSuffix(text, "\\") {
-		return false
-	}
-	depth := 0
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; c {
-		case '(', '[', '{':
-			depth++
-		case ')', ']', '}':
-			depth--
-		case '\'', '"', '`':
-			end := closingQuote(text[i+1:], c)
-			if end < 0 {
-				return false
-			}
-			i += end + 1
-		case '/':
-			if strings.HasPrefix(text[i:], "//") {
-				end := strings.IndexByte(text[i:], '\n')
-				if end < 0 {
-					return depth <= 0
-				}
-				i += end
-			}
-		}
-	}
-	return depth <= 0
-}
-
-// closingQuote returns the index of the first unescaped quote in text, or -1 if there is none.
-func closingQuote(text string, quote byte) int {
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case quote:
-			return i
-		}
-	}
-	return -1
 }

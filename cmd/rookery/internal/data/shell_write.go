@@ -182,11 +182,10 @@ func explainConflict(err error) error {
 // cutID splits the argument of a dot command after its first word, which may be in quotes.
 func cutID(argument string) (id, rest string) {
 	argument = strings.TrimSuffix(argument, ";")
-	end := " "
-	if strings.IndexAny(argument, `'"`) == 0 {
-		end, argument = argument[:1], argument[1:]
+	if strings.IndexAny(argument, `'"`) != 0 {
+		return cutWord(argument)
 	}
-	id, rest, _ = strings.Cut(argument, end)
+	id, rest, _ = strings.Cut(argument[1:], argument[:1])
 	return id, strings.TrimSpace(rest)
 }
 

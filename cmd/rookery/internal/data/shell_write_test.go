@@ -22,12 +22,15 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 		{".param n=3\nfrom Wrens update {\nthis.N += $n;\nthis.N++;\n};", "the first, \"a b\":\n- N: 2\n+ N: 6\n", "a b,6"},
 		{`from Wrens update { del("herons/1") }`, `calls del with ["herons/1"`, "a b,6"},
 		{`.put wrens| {"N": 7, "@metadata": {"@collection": "Wrens"}}`, "+ N: 7\n", "a b,6\nwrens/1,7"},
-		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,7"},
-		{".delete wrens/1", "- N: 7\n", ""},
+		{"\ufeff.put wrens/1\n{\n\t\"A\": {}\n\t,\"N\": 8\n};\n.param n=1", "+ N: 8\n", "a b,6\nwrens/1,8"},
+		{".delete from Wrens\nwhere N = 9;", "", "a b,6\nwrens/1,8"},
+		{".delete from Wrens // not all;\nwhere N = 9;", "", "a b,6\nwrens/1,8"},
+		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,8"},
+		{".delete wrens/1", "- N: 8\n", ""},
 	} {
 		before := read()
 		_, shown, err := program.Run(t, step.input, "shell", url)
-		if err == nil || !strings.Contains(shown, step.preview) || read() != before {
+		if (err == nil) != (step.preview == "") || !strings.Contains(shown, step.preview) || read() != before {
 			t.Fatalf("%s without --yes = %q, %v, want the preview %q and no change", step.input, shown, err, step.preview)
 		}
 		_, _, err = program.Run(t, step.input, "shell", url, "--yes")
@@ -38,6 +41,17 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 	for _, input := range []string{".put", ".put a", ".put a [1]", ".put a {", ".delete", ".delete missing", ".delete a b"} {
 		if _, _, err := program.Run(t, input, "shell", url, "--yes"); err == nil {
 			t.Errorf("%s succeeded", input)
+		}
+	}
+}
+
+func TestShell_DoesNotWriteWithExplain(t *testing.T) {
+	t.Parallel()
+	url := clitest.StartSample(t)
+	for _, input := range []string{".put a {}", ".delete herons/1", "from Herons update { this.N = 1 }"} {
+		_, _, err := program.Run(t, input, "shell", url, "--yes", "--explain")
+		if err == nil || !strings.Contains(err.Error(), "does not write") {
+			t.Errorf("%s = %v, want a refusal", input, err)
 		}
 	}
 }
