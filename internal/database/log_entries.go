@@ -73,6 +73,10 @@ func (db *DB) MayExceedTxLimit(ctx context.Context, ids []string, sizeBytes int)
 // CheckTxLimit runs cmd within the limits of a transaction, whatever its traits, and rolls it back.
 // It returns an error of kind fault.TooLarge if cmd exceeds them.
 func (db *DB) CheckTxLimit(ctx context.Context, cmd Command) error {
+	return db.runAndRollBack(ctx, cmd)
+}
+
+func (db *DB) runAndRollBack(ctx context.Context, cmd Command) error {
 	err := db.Do(ctx, dryRun{cmd})
 	if errors.Is(err, errDryRun) {
 		return nil

@@ -193,12 +193,22 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
 	run := newPlannedRun(ctx)
 	defer run.finish(c)
-	if err := run.retryWithMemory(ctx, func() error { return c.makePlan(ctx, db, &run.planning, nil) }); err != nil {
-		return err
-	}
-	c.Out = c.plan.Outcome()
-	c.plan = nil
-	return c.schemaErr
+	return run.retryWithMemory(ctx, func() error {
+		if err := c.makePlan(ctx, db, &run.planning, &run.writer); err != nil {
+			return err
+		}
+		// Applying the plan would report a change vector that the document never gets.
+		planned := c.plan.Outcome()
+		defer func() { c.Out, c.plan = planned, nil }()
+		checker := newUniqueChecker(db)
+		if c.schemaErr != nil || len(checker.Indexes) == 0 {
+			return c.schemaErr
+		}
+		if err := run.reserveCommit(c); err != nil {
+			return err
+		}
+		return db.runAndRollBack(ctx, uniqueCheckedCommand{Command: c, checker: &checker})
+	})
 }
 
 // Run applies the patch. It must be called through Do, which prepares the patch.

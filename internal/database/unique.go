@@ -83,6 +83,25 @@ func (c *uniqueChecker) checkNoPuts(tx storage.Tx, x *unique.Index, etagBefore i
 	return err
 }
 
+// uniqueCheckedCommand checks the constraints for a command that the log does not order.
+type uniqueCheckedCommand struct {
+	Command
+	checker *uniqueChecker
+}
+
+func (c uniqueCheckedCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	etag, err := store.LastEtag(tx)
+	if err != nil {
+		return err
+	}
+	if err := c.checker.begin(tx); err != nil {
+		return err
+	}
+	p := pendingCommand{cmd: c.Command, err: c.Command.Run(tx, store)}
+	c.checker.check(tx, &p, etag)
+	return p.err
+}
+
 // setFailedCommand sets Batch.Failed to the last put of the document that err rejects, so that a
 // bulk insert can store the documents before it.
 func setFailedCommand(cmd Command, err error) {

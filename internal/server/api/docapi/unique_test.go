@@ -51,6 +51,31 @@ func TestUnique_RejectsWholeTransactions(t *testing.T) {
 	n.CheckStorage()
 }
 
+func TestUnique_TestOfPatchIsCheckedAndWritesNothing(t *testing.T) {
+	t.Parallel()
+	n := startWithUniqueEmails(t)
+	before := n.Want(200, "GET", "/databases/db1/docs?id=users/2", "").Body
+	f := func(status int, script string) {
+		t.Helper()
+		n.Want(status, "PATCH", "/databases/db1/docs?id=users/2&test=true", fmt.Sprintf(`{"Patch":{"Script":%q}}`, script))
+	}
+	f(409, "this.Email = 'A'")
+	f(409, "put('x', "+emailDoc("b")+")")
+	f(200, "this.Email = 'a'; del('users/1')")
+	n.Want(200, "PATCH", "/databases/db1/docs?id=users/2&test=true", `{"Patch":{"Script":"this.Email = 'c'"}}`).
+		WantField(t, "c", "ModifiedDocument", "Email")
+	n.Want(200, "PATCH", "/databases/db1/docs?id=missing&test=true", `{"Patch":{"Script":"this.Email = 'a'"}}`).
+		WantField(t, "DocumentDoesNotExist", "Status")
+
+	if after := n.Want(200, "GET", "/databases/db1/docs?id=users/2", "").Body; after != before {
+		t.Errorf("the document has changed from %s to %s", before, after)
+	}
+	n.Want(409, "PUT", "/databases/db1/docs?id=x", emailDoc("a"))
+	n.Want(409, "PUT", "/databases/db1/docs?id=x", emailDoc("b"))
+	n.Want(201, "PUT", "/databases/db1/docs?id=x", emailDoc("c"))
+	n.CheckStorage()
+}
+
 func TestUnique_DeclarationReportsDuplicates(t *testing.T) {
 	t.Parallel()
 	n := startWithUniqueEmails(t)
