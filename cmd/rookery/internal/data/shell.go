@@ -30,8 +30,8 @@ Ctrl-C cancels a running query or preview, and answers a question with no.
 
 A query with "update", and the commands .put and .delete, show what will change, and then ask. They need write access.
 
-If standard input is not a terminal, end each query, also one after .delete, with ";" at the end of a line.
-The first error stops the run.`,
+In text that is piped or pasted, end each query, also one after .delete, with ";" at the end of a line.
+The first error stops the run of that text.`,
 		Example: "  rookery shell http://127.0.0.1:8080/Northwind",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -123,7 +123,11 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	lines.Buffer(nil, 4<<20) // the maximum query size that a server accepts
 	var text strings.Builder
 	for isFirst := true; lines.Scan(); isFirst = false {
-		line := strings.TrimRight(lines.Text(), " \t\r")
+		line := lines.Text()
+		// White space after a backslash must not keep it from continuing the line.
+		if trimmed := strings.TrimRight(line, " \t\r"); strings.HasSuffix(trimmed, "\\") {
+			line = trimmed
+		}
 		if isFirst {
 			line = strings.TrimPrefix(line, byteOrderMark)
 		}

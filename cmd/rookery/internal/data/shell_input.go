@@ -36,10 +36,11 @@ func (s *shell) isWholeInput(text string) bool {
 		return endsQuery(strings.TrimSpace(text))
 	}
 	_, rest := cutID(argument)
+	firstWord, _ := cutWord(argument)
 	switch {
 	case name == "put":
 		return strings.HasSuffix(rest, "}") && isReadyToRun(rest)
-	case name == "delete" && rest != "":
+	case name == "delete" && (rest != "" || strings.EqualFold(firstWord, "from")):
 		// The first lines of a query can match more documents than all of it.
 		return endsQuery(argument) && !endsInComment(argument)
 	}
