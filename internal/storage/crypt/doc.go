@@ -19,7 +19,8 @@
 //
 // The standard library's ciphers leave their key schedules in memory that the garbage collector
 // frees without clearing. This package clears them (erase.go), so keys are in memory only between
-// NewKeys and Wipe.
+// NewKeys and Wipe. The exception is a goroutine that is preempted in the middle of a cipher: the
+// runtime keeps a copy of its registers until a later preemption overwrites it.
 //
 // The package is pure: it does no I/O, reads no clock, and takes its randomness from the caller.
 // Keys is safe for concurrent use, except that Wipe must be the last call.

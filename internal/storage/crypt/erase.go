@@ -25,8 +25,10 @@ func newEraser(example any) eraser {
 	return eraser{typ: typ, bytes: typ.Elem().Size()}
 }
 
-// erase zeroes the struct that cipher points to. The cipher must not be used afterwards.
+// erase zeroes the vector registers and the struct that cipher points to. The cipher must not be
+// used afterwards.
 func (e eraser) erase(cipher any) {
+	wipeRegisters()
 	if reflect.TypeOf(cipher) != e.typ || e.typ == nil {
 		return
 	}

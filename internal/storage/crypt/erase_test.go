@@ -7,7 +7,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
+	"sync/atomic"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage/crypt"
@@ -85,7 +87,7 @@ func TestWipe_LeavesNoKey(t *testing.T) {
 func TestKeys_StayOutOfTheHeap(t *testing.T) {
 	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // keep garbage in the heap, so that the dump includes it
+		prepareHeapSearch(t)
 		// the search patterns are masked, so that they do not put the keys in the heap themselves
 		const mask = 0x5A
 		random := rand.New(rand.NewPCG(1, uint64(k.Algorithm())))
@@ -105,9 +107,12 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 		if err := keys.OpenPage(run, run, 7); err != nil {
 			t.Fatal(err)
 		}
+		if found := findInHeap(t, secrets, mask); found != nil {
+			t.Errorf("after OpenPage: %q are in the heap", found)
+		}
 		keys.HeaderMAC(run)
 		if found := findInHeap(t, secrets, mask); found != nil {
-			t.Errorf("after use: %q are in the heap", found)
+			t.Errorf("after HeaderMAC: %q are in the heap", found)
 		}
 		for name, memory := range keys.Secrets() {
 			secrets[name] = maskedCopy(memory[:32], mask)
@@ -145,9 +150,31 @@ func maskedCopy(b []byte, mask byte) []byte {
 	return masked
 }
 
-// findInHeap returns the names of the secrets that occur in the heap.
+// prepareHeapSearch keeps garbage in the heap until the test ends, so that a dump includes it. It
+// also leaves one processor, which awaitPreemption needs.
+func prepareHeapSearch(t *testing.T) {
+	t.Helper()
+	percent, processors := debug.SetGCPercent(-1), runtime.GOMAXPROCS(1)
+	t.Cleanup(func() {
+		debug.SetGCPercent(percent)
+		runtime.GOMAXPROCS(processors)
+	})
+}
+
+// awaitPreemption spins until the runtime has preempted the caller. That stores the current vector
+// registers in the heap, in place of those from any earlier preemption.
+func awaitPreemption() {
+	var isPreempted atomic.Bool
+	go isPreempted.Store(true)
+	for !isPreempted.Load() {
+		continue
+	}
+}
+
+// findInHeap returns the names of the secrets that occur in the heap or in the vector registers.
 func findInHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string) {
 	t.Helper()
+	awaitPreemption()
 	file, err := os.Create(filepath.Join(t.TempDir(), "heap"))
 	if err != nil {
 		t.Fatal(err)

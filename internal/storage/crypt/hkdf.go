@@ -30,6 +30,7 @@ func hmacSHA256(sum *[sha256.Size]byte, key []byte, parts ...[]byte) {
 	h.Reset()
 	_, _ = h.Write(make([]byte, sha256.BlockSize-1)) // overwrites the hash's internal buffer
 	h.Reset()
+	wipeRegisters()
 }
 
 // keyedHash hashes key, zero-padded to one block and XORed with pad, followed by the parts.

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"math/rand/v2"
-	"runtime/debug"
 	"slices"
 	"testing"
 
@@ -71,7 +70,7 @@ func TestUnwrap_DetectsEveryFlippedBit(t *testing.T) {
 
 // TestWrap_LeavesNoKeyInTheHeap is TestKeys_StayOutOfTheHeap for master keys.
 func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	prepareHeapSearch(t)
 	const mask = 0x5A
 	master, key, nonce := new([32]byte), new([32]byte), [24]byte{}
 	// Unlike ChaCha8, this generator does not buffer its output, which would leave a copy of the
