@@ -127,6 +127,17 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
 }
 
+// readUntil returns the messages of conn, up to the first one that contains marker.
+func readUntil(ctx context.Context, conn *websocket.Conn, marker string) (all []byte, _ error) {
+	for {
+		_, text, err := conn.Read(ctx)
+		all = append(all, text...)
+		if err != nil || bytes.Contains(text, []byte(marker)) {
+			return all, err
+		}
+	}
+}
+
 // The test gives a node secrets that contain the canary. It then searches the output of commands,
 // the responses of the API, the traffic watch (the live feed of requests) and all files of the
 // node.
@@ -150,6 +161,14 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 	clitest.Must(t, err)
 	defer func() { _ = watch.CloseNow() }()
 	watch.SetReadLimit(-1)
+	// The server drops a client that does not answer its pings, which happens only during a read.
+	var traffic []byte
+	watchErr := make(chan error, 1)
+	go func() {
+		var err error
+		traffic, err = readUntil(ctx, watch, "/?last")
+		watchErr <- err
+	}()
 
 	// Give secrets to the server, both in the intended ways and through user mistakes.
 	file := filepath.Join(t.TempDir(), "credentials.json")
@@ -194,12 +213,10 @@ func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 			fixture.assertNoCanary(r.Path, fmt.Append(nil, err))
 		}
 	}
-	// This request is a marker: read the traffic watch until it appears.
+	// This request is the marker at which the reader of the traffic watch stops.
 	fixture.request(ctx, true, "GET", "/?last", "")
-	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); fixture.assertNoCanary("the traffic watch", text) {
-		_, text, err = watch.Read(ctx)
-		clitest.Must(t, err)
-	}
+	clitest.Must(t, <-watchErr)
+	fixture.assertNoCanary("the traffic watch", traffic)
 
 	// The audit log has recorded these actions. Verify it with each form of the command.
 	clitest.Must(t, fixture.Server.AuditLog().Maintain(ctx))
