@@ -128,7 +128,7 @@ func FuzzDump(f *testing.F) {
 }
 
 // FuzzLines checks that the reader returns exactly the lines that are JSON objects within
-// ItemBytesMax, and that no other line ends the stream.
+// ItemBytesMax, each with an optional comma after it, and that no other line ends the stream.
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
 	f.Fuzz(func(t *testing.T, file []byte) {
@@ -142,7 +142,8 @@ func FuzzLines(f *testing.F) {
 		var want []testItem
 		for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\xEF\xBB\xBF"))) {
 			line = bytes.TrimLeft(bytes.TrimSuffix(line, []byte("\n")), " \t\r\n")
-			if doc, err := jsondoc.Parse(line); err == nil && doc.Root().Kind() == jsondoc.Object && len(line) <= 1000 {
+			text := bytes.TrimSuffix(bytes.TrimRight(line, " \t\r"), []byte(","))
+			if doc, err := jsondoc.Parse(text); err == nil && doc.Root().Kind() == jsondoc.Object && len(line) <= 1000 {
 				want = append(want, testItem{dump.Documents, string(doc.Text())})
 			}
 		}
