@@ -39,7 +39,7 @@ type replicatedDatabase struct {
 }
 
 func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, error) {
-	cluster := &httpCluster{server: s, dir: dir, orders: orders}
+	cluster := &httpCluster{server: s, dir: dir, orders: orders, name: replicatedDatabaseName}
 	if err := cluster.start(); err != nil {
 		return nil, errors.Join(err, cluster.Close())
 	}
