@@ -4,12 +4,24 @@ import (
 	"context"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // DoOnce queues cmd and waits for its outcome. Unlike Do, it does not retry a delete that fails
 // because the disk is full.
 func (db *DB) DoOnce(ctx context.Context, cmd Command) error { return db.commitOnce(ctx, cmd) }
+
+// PlanPatch returns the status and the size of the plan of c.
+func (db *DB) PlanPatch(ctx context.Context, c *Patch) (status patch.Status, sizeBytes int, err error) {
+	run := newPlannedRun(ctx)
+	defer run.finish(c)
+	if err := run.retryWithMemory(ctx, func() error { return c.makePlan(ctx, db, &run.planning, nil) }); err != nil {
+		return status, 0, err
+	}
+	defer c.releasePlan()
+	return c.plan.Status(), c.SizeBytes(), nil
+}
 
 // UploadBufferBytesMax limits the upload data that one request keeps in memory.
 const UploadBufferBytesMax = uploadBufferBytesMax

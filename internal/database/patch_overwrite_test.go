@@ -51,7 +51,8 @@ func describeStore(t *testing.T, db *database.DB) (text []byte) {
 // isOverwrite reports whether the plan of cmd does without a plain copy of the document.
 func isOverwrite(t *testing.T, db *database.DB, cmd *database.Patch, documentBytes int) bool {
 	t.Helper()
-	return db.DryRunPatch(t.Context(), cmd) == nil && cmd.Out.Status == patch.Patched && cmd.SizeBytes() < documentBytes
+	status, sizeBytes, err := db.PlanPatch(t.Context(), cmd)
+	return err == nil && status == patch.Patched && sizeBytes < documentBytes
 }
 
 // Two databases get the same patches. Those of the second show the original document, so they
