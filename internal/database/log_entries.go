@@ -53,7 +53,7 @@ func (c *ApplyEntries) SizeBytes() int { return totalSizeBytes(c.Entries) }
 func (c *ApplyEntries) Traits() Traits { return sharedTraits(c.Entries) }
 
 // MayExceedTxLimit reports whether a transaction that writes sizeBytes to the documents with the
-// given IDs could need more memory than it may have. If so, CheckTxLimit can decide.
+// given IDs could need more memory than it may have. If so, DryRun can decide.
 func (db *DB) MayExceedTxLimit(ctx context.Context, ids []string, sizeBytes int) (bool, error) {
 	remaining := db.env.TxBytesMax() - int64(len(ids))*writePageBytes - int64(sizeBytes)*writeAmplification
 	err := db.ViewContext(ctx, func(tx *storage.ReadTx) error {
@@ -70,13 +70,9 @@ func (db *DB) MayExceedTxLimit(ctx context.Context, ids []string, sizeBytes int)
 	return remaining < 0, err
 }
 
-// CheckTxLimit runs cmd within the limits of a transaction, whatever its traits, and rolls it back.
-// It returns an error of kind fault.TooLarge if cmd exceeds them.
-func (db *DB) CheckTxLimit(ctx context.Context, cmd Command) error {
-	return db.runAndRollBack(ctx, cmd)
-}
-
-func (db *DB) runAndRollBack(ctx context.Context, cmd Command) error {
+// DryRun runs cmd within the limits of a transaction, whatever its traits, and rolls it back. It
+// returns the error of cmd, which has the kind fault.TooLarge if cmd exceeds them.
+func (db *DB) DryRun(ctx context.Context, cmd Command) error {
 	err := db.Do(ctx, dryRun{cmd})
 	if errors.Is(err, errDryRun) {
 		return nil

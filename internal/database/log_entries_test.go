@@ -76,10 +76,10 @@ func TestApplyClusterTx_ExceedsLimitsOnlyOnceCommitted(t *testing.T) {
 	withTxLimits(t, func(t *testing.T, db *database.DB) {
 		t.Helper()
 		large := scatteredDeletes(t, limitedDocuments/2)[0]
-		if err := db.CheckTxLimit(t.Context(), large); fault.Of(err) != fault.TooLarge {
-			t.Errorf("CheckTxLimit = %v, want an error of kind TooLarge", err)
+		if err := db.DryRun(t.Context(), large); fault.Of(err) != fault.TooLarge {
+			t.Errorf("DryRun = %v, want an error of kind TooLarge", err)
 		}
-		must(t, db.CheckTxLimit(t.Context(), newClusterTx(t, 1, "0=")))
+		must(t, db.DryRun(t.Context(), newClusterTx(t, 1, "0=")))
 		wantEvenDocuments(t, db, true)
 
 		for _, err := range runQueuedWith(t, db, db.Do, []database.Command{large, newPut("neighbor", `{}`)}) {

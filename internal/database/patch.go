@@ -189,7 +189,9 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 	return nil
 }
 
-// DryRunPatch sets c.Out to what the patch would do, without writing anything.
+// DryRunPatch sets c.Out to what the patch would do, without writing anything. Only the writer can
+// check unique constraints. While it is unavailable, DryRunPatch skips that check, because a dry run
+// must work wherever reads do.
 func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
 	run := newPlannedRun(ctx)
 	defer run.finish(c)
@@ -207,8 +209,19 @@ func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
 		if err := run.reserveCommit(c); err != nil {
 			return err
 		}
-		return db.runAndRollBack(ctx, uniqueCheckedCommand{Command: c, checker: &checker})
+		err := db.DryRun(ctx, uniqueCheckedCommand{Command: c, checker: &checker})
+		if isWriterUnavailable(err) {
+			return nil
+		}
+		return err
 	})
+}
+
+// isWriterUnavailable reports whether err is about the state of the writer, and not about the patch.
+// A lack of memory does not count, because retryWithMemory waits for it.
+func isWriterUnavailable(err error) bool {
+	_, isSlow := errors.AsType[*SlowPatchError](err)
+	return isSlow || err != nil && fault.Of(err) == fault.Unavailable && !memory.IsBusy(err)
 }
 
 // Run applies the patch. It must be called through Do, which prepares the patch.

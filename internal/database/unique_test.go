@@ -4,11 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/query/script"
 )
 
 func TestUnique_WriteWaitsForStaleIndex(t *testing.T) {
@@ -47,5 +51,36 @@ func TestUnique_WriteWaitsForStaleIndex(t *testing.T) {
 	mustDo(newPut("new", fmt.Sprintf(user, 0)))
 	if n, err := db.CleanTombstones(t.Context(), math.MaxInt64); n != 1 || err != nil {
 		t.Errorf("CleanTombstones = %d, %v, want 1", n, err)
+	}
+}
+
+func TestUnique_DryRunOfPatchWorksWhileWritesAreRefused(t *testing.T) {
+	t.Parallel()
+	var isExcluded atomic.Bool
+	o := smallOptions(memfs.New())
+	o.Scripts = script.New(script.Options{})
+	t.Cleanup(o.Scripts.Close)
+	o.WriteGuard = func() error {
+		if isExcluded.Load() {
+			return fault.Errorf(fault.Unavailable, "the node is excluded")
+		}
+		return nil
+	}
+	db, err := database.Open(o)
+	must(t, err)
+	closeOnCleanup(t, db)
+	must(t, db.Do(t.Context(), newPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)))
+	must(t, db.Do(t.Context(), newPut("users/2", `{"N":2,"@metadata":{"@collection":"Users"}}`)))
+	x := unique.NewIndex(unique.Definition{Collection: "Users", Fields: []string{"N"}})
+	db.SetUniqueConstraints(func() database.UniqueConstraints { return database.UniqueConstraints{Indexes: []*unique.Index{x}} })
+
+	err = db.DryRunPatch(t.Context(), newPatch("users/2", "this.N = 1"))
+	if _, ok := errors.AsType[*unique.ViolationError](err); !ok {
+		t.Errorf("DryRunPatch = %v, want a violation", err)
+	}
+	isExcluded.Store(true)
+	cmd := newPatch("users/2", "this.N = 3")
+	if err := db.DryRunPatch(t.Context(), cmd); err != nil || cmd.Out.Status != patch.Patched {
+		t.Errorf("DryRunPatch = %v with the status %v, want success", err, cmd.Out.Status)
 	}
 }

@@ -34,7 +34,7 @@ func (s *Service) checkSize(ctx context.Context, cmd *values.Transaction) error 
 	if err != nil {
 		return err
 	}
-	err = db.CheckTxLimit(ctx, apply)
+	err = db.DryRun(ctx, apply)
 	if err != nil && fault.Of(err) == fault.TooLarge {
 		return fmt.Errorf("the cluster-wide transaction is too large for this node, so nothing was written; "+
 			"save fewer documents at a time: %w", err)
