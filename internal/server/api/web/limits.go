@@ -37,6 +37,8 @@ const (
 	trackedBytesMin = 1 << 20
 	// A slow client can be disconnected if its request holds 1/slowReaderShare of the largest account.
 	slowReaderShare = 16
+	// slowReaderBytesPerSecond is the rate below which a client counts as slow.
+	slowReaderBytesPerSecond = 4 << 20
 	// blockedWriteAfter is how long a write waits for the client before it gives up its large document.
 	blockedWriteAfter = 100 * time.Millisecond
 	// retainedBytesMax is the largest document that stays in memory while a client reads it. The
@@ -49,8 +51,8 @@ const (
 	// SocketsMax is the default limit on the WebSockets of a node, and always limits those of ServeFeed.
 	// Each of these has two goroutines, and uses half a megabyte when its client is slow.
 	SocketsMax = 256
-	// slowReaderWaitMax limits the total time that a large response may wait for its client while
-	// the memory that the response retains is scarce; see Response.underMemoryPressure.
+	// slowReaderWaitMax limits the time that a large response may wait for its client while
+	// the memory that the response retains is scarce; see Response.isClientTooSlow.
 	slowReaderWaitMax = 5 * time.Second
 	// drainIdleTimeout is how long a client that has received its response may keep the request
 	// open without sending anything.

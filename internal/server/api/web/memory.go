@@ -154,13 +154,17 @@ func (r *Response) trackBuffer(n int64) (release func()) {
 	return func() { account.Shrink(n) }
 }
 
-// underMemoryPressure reports whether other requests need the resources that this response retains:
-// its snapshot, or much memory.
-func (r *Response) underMemoryPressure() bool {
-	if r.Source != nil && r.Source.UnderMemoryPressure() {
+// isClientTooSlow reports whether the client has delayed the response for too long, while other
+// requests need what it retains: its snapshot, or much memory.
+//
+// A snapshot retains more with every write, however fast the client reads, so all waits count. The
+// memory does not grow, so only the lag counts. On a busy node, the waits for even a fast client add
+// up to seconds, because they include the wait for a processor.
+func (r *Response) isClientTooSlow() bool {
+	if r.clientWaitTime > slowReaderWaitMax && r.Source != nil && r.Source.UnderMemoryPressure() {
 		return true
 	}
-	if r.memory == nil {
+	if r.clientLag <= slowReaderWaitMax || r.memory == nil {
 		return false
 	}
 	work := r.memory.work

@@ -50,6 +50,7 @@ type Response struct {
 	Hijacked       bool
 	StartedAt      time.Time     // when the request arrived
 	clientWaitTime time.Duration // total time spent waiting for the client to read
+	clientLag      time.Duration // how far the client is behind one that reads slowReaderBytesPerSecond
 
 	compressible *Request              // the request, if it allows compression
 	memory       *requestMemory        // nil until it is needed
@@ -155,8 +156,8 @@ func (r *Response) RawLarge(b []byte) error {
 // flushBuffer writes Buf to the client and empties it.
 //
 // The response is read from a snapshot, which retains memory and disk space while the write blocks.
-// Therefore a client is disconnected if it reads nothing, or if the response has waited for the
-// client for more than slowReaderWaitMax in total and other requests need the memory.
+// Therefore a client is disconnected if it reads nothing, or if it is slow and other requests need
+// the memory; see isClientTooSlow.
 func (r *Response) flushBuffer() error {
 	defer r.trackBuffer(int64(len(r.Buf)))()
 	r.registerSnapshotHolder()
@@ -195,14 +196,16 @@ func (r *Response) writeChunks(data []byte) error {
 		n, err := r.Writer.Write(chunk)
 		data = data[n:]
 		r.SentBytes += int64(n)
-		r.clientWaitTime += time.Since(start)
+		elapsed := time.Since(start)
+		r.clientWaitTime += elapsed
+		r.clientLag = max(r.clientLag+elapsed-time.Duration(n)*time.Second/slowReaderBytesPerSecond, 0)
 		if abortErr := r.SnapshotHold.Err(); abortErr != nil {
 			return abortErr
 		}
 		if err != nil {
 			return err
 		}
-		if r.clientWaitTime > slowReaderWaitMax && r.underMemoryPressure() {
+		if r.isClientTooSlow() {
 			return fault.Errorf(fault.Unavailable,
 				"the client took %v to read part of the response, and other requests needed its memory",
 				r.clientWaitTime.Round(time.Second))
