@@ -1,10 +1,10 @@
 package jsondoc
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // Set returns a copy of d in which the value at path is value, which is JSON text. It does not
@@ -183,7 +183,8 @@ type splice struct {
 // apply applies the splice to d and parses the resulting text.
 func (s splice) apply(d Doc) (Doc, error) {
 	old := d.Text()
-	return Parse(slices.Concat(old[:s.start], s.text, old[s.end:]))
+	text := memory.Append(make([]byte, 0, len(old)+s.delta()), old[:s.start])
+	return Parse(memory.Append(memory.Append(text, s.text), old[s.end:]))
 }
 
 // delta returns the number of bytes by which the text grows, which may be negative.

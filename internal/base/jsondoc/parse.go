@@ -186,7 +186,7 @@ func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err
 	textBytes := p.inputBytes - p.gap
 	out[header], out[header+1] = formatMagic, byte(width-widthMin)
 	appendUint(out[:header+headerFixedBytes], uint32(textBytes), width)
-	return append(out[:start+textBytes], p.index...), true, nil
+	return append(memory.Grow(out[:start+textBytes], len(p.index)), p.index...), true, nil
 }
 
 // estimateBytes returns the space to reserve for encoding a text of n bytes. It allows a quarter of

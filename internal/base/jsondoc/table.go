@@ -1,5 +1,7 @@
 package jsondoc
 
+import "github.com/rookerydb/rookery/internal/base/memory"
+
 // close finishes the innermost array or object, whose closing bracket is at offset i. It appends
 // its table to the index, and pops its slots.
 //
@@ -45,7 +47,7 @@ func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 	case object:
 		end += n
 	}
-	index := p.index
+	index := memory.Grow(p.index, end-len(p.index))
 	flag := slotFlag(w)
 	for _, s := range p.slots[base:p.top] {
 		if s&tableMark != 0 {

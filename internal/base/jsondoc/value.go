@@ -5,6 +5,8 @@ import (
 	"iter"
 	"strconv"
 	"unsafe"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // A Doc is an encoded document. It is immutable. It may point into a storage page, so the function
@@ -111,7 +113,7 @@ func (v Value) Len() int {
 func (v Value) Raw() []byte { return v.doc()[v.start:v.end:v.end] }
 
 // AppendJSON appends v's canonical JSON text to dst. It appends nothing for the zero Value.
-func (v Value) AppendJSON(dst []byte) []byte { return append(dst, v.Raw()...) }
+func (v Value) AppendJSON(dst []byte) []byte { return memory.Append(dst, v.Raw()) }
 
 // Span returns the range of v in the text of its document, so that Text()[start:end] equals Raw().
 func (v Value) Span() (start, end int) {

@@ -1,6 +1,9 @@
 package memory
 
-import "slices"
+import (
+	"runtime"
+	"slices"
+)
 
 // copyStepBytes is the most that the functions of this file copy or clear without letting the
 // runtime preempt the goroutine.
@@ -33,6 +36,31 @@ func Grow(b []byte, n int) []byte {
 		return b
 	}
 	return reallocate(b, n)
+}
+
+// Prefault maps the pages of a large b in steps. Assembly code that then reads b, such as a hash, does
+// not delay a garbage collection while the kernel reads them from the disk.
+func Prefault(b []byte) {
+	if len(b) > copyStepBytes {
+		prefaultInSteps(b)
+	}
+}
+
+func prefaultInSteps(b []byte) {
+	for step := range slices.Chunk(b, copyStepBytes) {
+		runtime.KeepAlive(readEachPage(step))
+	}
+}
+
+// readEachPage is not inlined, for the same reason as copyStep.
+//
+//go:noinline
+func readEachPage(b []byte) (sum byte) {
+	const pageBytesMin = 4 << 10
+	for i := 0; i < len(b); i += pageBytesMin {
+		sum += b[i]
+	}
+	return sum
 }
 
 func reallocate(b []byte, n int) []byte {

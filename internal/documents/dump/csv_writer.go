@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
@@ -173,7 +174,7 @@ func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	if needsJSON(content, &c.classifier) {
 		return v.AppendJSON(dst)
 	}
-	return append(dst, content...)
+	return memory.Append(dst, content)
 }
 
 // needsJSON reports whether a string must be written as a JSON string, because a reader would not

@@ -2,7 +2,7 @@ package docrow
 
 import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
@@ -16,7 +16,7 @@ func (d Document) AppendJSONWith(dst, extra []byte) []byte {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)
 	if !ok {
-		dst = append(dst, text[:len(text)-1]...)
+		dst = memory.Append(dst, text[:len(text)-1])
 		if len(text) > len("{}") {
 			dst = append(dst, ',')
 		}
@@ -25,9 +25,9 @@ func (d Document) AppendJSONWith(dst, extra []byte) []byte {
 		return append(dst, '}')
 	}
 	start, end := meta.Span()
-	dst = append(dst, text[:start]...)
+	dst = memory.Append(dst, text[:start])
 	dst = d.appendMetadata(dst, meta, extra)
-	return append(dst, text[end:]...)
+	return memory.Append(dst, text[end:])
 }
 
 // AppendMetadataOnly is like AppendJSON, but omits all properties except @metadata.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/text"
@@ -80,8 +81,11 @@ func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	const termFrameBytes = 3 // the marker and the terminator
 	lastPosition, firstBit := 0, uint64(1)
 	for t := range a.Terms(s) {
-		if len(af.terms)+len(t.Text)+termFrameBytes > cap(af.terms) && !af.reserve(len(t.Text)) {
-			return
+		if len(af.terms)+len(t.Text)+termFrameBytes > cap(af.terms) {
+			if !af.reserve(len(t.Text)) {
+				return
+			}
+			af.terms = memory.Grow(af.terms, len(t.Text)+termSlackBytes)
 		}
 		af.terms = appendStringTerm(af.terms, t.Text, true)
 		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-lastPosition)<<1|firstBit)

@@ -5,8 +5,13 @@ import (
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
+
+// termSlackBytes is the space that the marker and the encoding of a term usually add to its text.
+// Growing a buffer by it in advance keeps the built-in append from copying a large buffer.
+const termSlackBytes = 32
 
 // appendFieldData appends one field of a row's record to the arena; see
 // docs/internals/format/inverted.md. If v is the first array in f, it also sets f.HasArrays and
@@ -56,7 +61,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 			return err
 		}
 		body = binary.AppendUvarint(body, uint64(len(w.analyzed.positions)))
-		body = append(append(body, w.analyzed.positions...), w.analyzed.terms...)
+		body = memory.Append(memory.Append(body, w.analyzed.positions), w.analyzed.terms)
 	default:
 		body, err = w.appendTerms(body, v.Value, f.exact)
 		for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
@@ -76,7 +81,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	}
 	w.arena = binary.AppendUvarint(w.arena, uint64(f.number)<<fieldFlagBits|flags)
 	w.arena = binary.AppendUvarint(w.arena, uint64(len(body)))
-	w.arena = append(w.arena, body...)
+	w.arena = memory.Append(w.arena, body)
 	return nil
 }
 
@@ -86,7 +91,7 @@ func (w *Writer) appendTerms(dst []byte, v jsondoc.Value, exact bool) (_ []byte,
 		if err := w.reserve(len(dst) + len(v.Raw())); err != nil {
 			return dst, err
 		}
-		return appendTerm(dst, v, exact), nil
+		return appendTerm(memory.Grow(dst, len(v.Raw())+termSlackBytes), v, exact), nil
 	}
 	for item := range v.Items() {
 		if dst, err = w.appendTerms(dst, item, exact); err != nil {

@@ -76,6 +76,7 @@ func (r *Row) Checksum() uint64 { return binary.LittleEndian.Uint64(r.bytes[offC
 
 // Verify returns a *CorruptError if the row's bytes do not match the checksum in its header.
 func (r *Row) Verify() error {
+	memory.Prefault(r.bytes)
 	if want, got := r.Checksum(), checksum(r.bytes); got != want {
 		return &CorruptError{Reason: fmt.Sprintf("checksum is %016x, header says %016x", got, want)}
 	}
