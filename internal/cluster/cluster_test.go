@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -138,6 +139,37 @@ func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
 	wantErrorKind(cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}, RequestID: string(make([]byte, 300))}, fault.Invalid)
 	if got := c.State().Index; got != index {
 		t.Errorf("index moved from %d to %d, want no new log entries", index, got)
+	}
+}
+
+func TestPropose_DoesNotCountPlannedVersionsTowardLimit(t *testing.T) {
+	t.Parallel()
+	o := testOptions(memfs.New())
+	o.CommandBytesMax = 2000
+	c := mustOpen(t, o)
+	propose(t, c, state.CreateDatabase{Name: "db"})
+	submit := func(write values.DocumentWrite) error {
+		cmd := values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{write}}
+		_, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd})
+		return err
+	}
+	large := json.RawMessage(fmt.Sprintf(`{"Text":"%02000d"}`, 0))
+	if err := submit(values.DocumentWrite{ID: "a", Document: json.RawMessage("{}"), Version: large}); err != nil {
+		t.Errorf("a transaction with a large version failed: %v", err)
+	}
+	if err := submit(values.DocumentWrite{ID: "b", Document: large}); err == nil || fault.Of(err) != fault.TooLarge {
+		t.Errorf("a transaction with a large document returned %v, want kind TooLarge", err)
+	}
+}
+
+func TestTransaction_PlannedBytesMatchEncoding(t *testing.T) {
+	t.Parallel()
+	plain := values.Transaction{Documents: []values.DocumentWrite{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
+	planned := values.Transaction{Documents: []values.DocumentWrite{
+		{ID: "a", SoleReplica: "AB"}, {ID: "b", Version: json.RawMessage(`{"N":1}`)}, {ID: "c"},
+	}}
+	if got, want := planned.PlannedBytes(), len(state.MustMarshal(planned))-len(state.MustMarshal(plain)); got != want {
+		t.Errorf("PlannedBytes() = %d, want %d", got, want)
 	}
 }
 

@@ -19,6 +19,8 @@ const (
 	// commandBytesDefault is the default of Options.CommandBytesMax. A larger command would block
 	// the log for too long.
 	commandBytesDefault = 128 << 20
+	// encodedCommandBytesMax is the largest command that fits into transport.MessageBytesMax.
+	encodedCommandBytesMax = 256 << 20
 	// queuedCallsMax and queuedMessagesMax are the capacities of the Raft loop's queues. Senders
 	// block when a queue is full.
 	queuedCallsMax    = 16

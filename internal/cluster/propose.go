@@ -270,16 +270,33 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, er
 		return nil, err
 	}
 	data, err := AppendProposal(nil, p)
-	if err == nil && len(data) > c.commandBytesMax {
-		err = fault.Errorf(fault.TooLarge,
-			"the command has %d bytes, the limit is %d (Cluster.MaxSizeOfSingleRaftCommandInMb)",
-			len(data), c.commandBytesMax)
+	if err == nil {
+		err = c.checkCommandSize(p.Command, len(data))
 	}
 	if err != nil {
 		sealer.Close()
 		return nil, err
 	}
 	return &pendingProposal{ticket: p.Ticket, data: data, result: make(chan Result, 1), sealer: sealer}, nil
+}
+
+// checkCommandSize applies the configured limit to cmd, whose encoding has n bytes. The planned
+// versions of a transaction count only toward the limit of the transport.
+func (c *Cluster) checkCommandSize(cmd state.Command, n int) error {
+	counted := n
+	if transaction, ok := cmd.(values.Transaction); ok {
+		counted -= transaction.PlannedBytes()
+	}
+	switch {
+	case counted > c.commandBytesMax:
+		return fault.Errorf(fault.TooLarge,
+			"the command has %d bytes, the limit is %d (Cluster.MaxSizeOfSingleRaftCommandInMb)",
+			counted, c.commandBytesMax)
+	case n > encodedCommandBytesMax:
+		return fault.Errorf(fault.TooLarge,
+			"the command has %d bytes with the versions of its documents, the limit is %d", n, encodedCommandBytesMax)
+	}
+	return nil
 }
 
 // seal encrypts the names and values in p if its command is for an encrypted database. It returns a

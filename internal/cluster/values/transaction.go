@@ -70,6 +70,20 @@ type DocumentWrite struct {
 	Version json.RawMessage `json:",omitempty"`
 }
 
+// PlannedBytes returns the encoded size of the fields SoleReplica and Version. The proposer adds
+// them, and they depend on the cluster and not on the request.
+func (c Transaction) PlannedBytes() (n int) {
+	for i := range c.Documents {
+		if tag := c.Documents[i].SoleReplica; tag != "" {
+			n += len(`,"SoleReplica":""`) + len(tag)
+		}
+		if version := c.Documents[i].Version; len(version) > 0 {
+			n += len(`,"Version":`) + len(version)
+		}
+	}
+	return n
+}
+
 // ConfirmTransactions records that the replica on the node with the given Tag has applied all
 // transactions up to the log index Index. It deletes up to transactionsPurgeMax stored transactions
 // that all replicas have confirmed. The command has no effect if the database Name has been
