@@ -37,6 +37,10 @@ func writeCases() []testCase {
 		batch("deletes", `{"Type":"DELETE","Id":"d/#"}`),
 		{name: "batch of one document", target: "POST bulk_docs", body: random(`{"Commands":[{"Type":"PUT","Id":"d/","Document":{"Text":"`, `"}}]}`), creates: 1},
 		{
+			name: "batch of one document with fields", target: "POST bulk_docs", creates: 1,
+			body: list(`{"Commands":[{"Type":"PUT","Id":"d/","Document":{`, `"#":0`, `}}]}`),
+		},
+		{
 			name: "batch of patched IDs", target: "POST bulk_docs", mayBeRefused: true,
 			body: list(`{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.N = 1"},"Ids":[`, `{"Id":"#"}`, `]}]}`),
 		},
@@ -48,6 +52,11 @@ func writeCases() []testCase {
 		{
 			name: "batch of counters", database: "many", target: "POST counters",
 			body: list(`{"Documents":[{"DocumentId":"items/2","Operations":[`, `{"Type":"Increment","CounterName":"c","Delta":1}`, `]}]}`),
+		},
+		{
+			name: "batch of new counters", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"Commands":[{"Type":"PUT","Id":"d","Document":{}},{"Type":"Counters","Id":"d","Counters":{"DocumentId":"d","Operations":[`,
+				`{"Type":"Increment","CounterName":"c#"}`, `]}}]}`),
 		},
 		{
 			name: "batch of counter lists", database: "many", target: "POST counters", mayBeRefused: true,

@@ -94,37 +94,37 @@ func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id 
 // recordCounterChanges records one change event for each changed counter, however many operations
 // touched it. The event type depends on the state before the first operation and after the last.
 func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.Outcome) {
-	var events []changes.Counter
-	var existed []bool
+	type span struct{ first, last int32 } // the outcomes that changed one counter first and last
+	var spans []span
 	indexByName := map[string]int{}
 	for i := range outcomes {
-		out := &outcomes[i]
-		if !out.Changed {
+		if !outcomes[i].Changed {
 			continue
 		}
-		name := string(foldID(out.Name))
+		name := string(foldID(outcomes[i].Name))
 		index, ok := indexByName[name]
 		if !ok {
-			index = len(events)
+			index = len(spans)
 			indexByName[name] = index
-			events, existed = append(events, changes.Counter{}), append(existed, out.Existed)
+			spans = append(spans, span{first: int32(i)})
 		}
-		events[index] = changes.Counter{
+		spans[index].last = int32(i)
+	}
+	for _, changed := range spans {
+		existed, out := outcomes[changed.first].Existed, &outcomes[changed.last]
+		event := changes.Counter{
 			Type: changes.Increment, Name: out.Name, Value: out.Total,
 			DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.ChangeVector,
 		}
 		switch {
+		case !existed && !out.Exists:
+			continue // A counter that was created and deleted again was never visible.
 		case !out.Exists:
-			events[index].Type = changes.Delete
-		case !existed[index]:
-			events[index].Type = changes.Put
+			event.Type = changes.Delete
+		case !existed:
+			event.Type = changes.Put
 		}
-	}
-	for i, event := range events {
-		// a counter that was created and deleted again was never visible
-		if existed[i] || event.Type != changes.Delete {
-			s.RecordChange(event)
-		}
+		s.RecordChange(event)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // writes its result after it has run.
 type bulkCommand struct {
 	cmd         database.Command
-	writeResult func(r *web.Response)
+	writeResult func(r *web.Response) // nil for counters; see writeCountersResult
 }
 
 // bulkRequest holds the state of one bulk_docs request while its commands are decoded and run.
@@ -72,6 +72,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	r.KeepOnly(2 * int64(len(buffers.body))) // the parsed body, and the copies of its documents
 	if err := r.ReserveEstimate(commandsBytes(body)); err != nil {
 		return err
 	}
@@ -172,7 +173,11 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) error {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		c.writeResult(r)
+		if counters, ok := c.cmd.(*database.ChangeCounters); !ok {
+			c.writeResult(r)
+		} else if err := writeCountersResult(r, counters); err != nil {
+			return err
+		}
 		if len(commands) > keptDocumentsMax {
 			if err := r.FlushResultsIfFull(); err != nil {
 				return err

@@ -2,6 +2,7 @@ package docapi
 
 import (
 	"strings"
+	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
@@ -55,7 +56,7 @@ func (h *handler) postCounters(r *web.Request) error {
 		return err
 	}
 	batch := database.Batch{Commands: make([]database.Command, 0, documents.Len())}
-	hasWrites := false
+	hasWrites, decodedBytes := false, int64(0)
 	for item := range documents.Items() {
 		c, err := decodeCounterOps(item)
 		if err != nil {
@@ -63,10 +64,11 @@ func (h *handler) postCounters(r *web.Request) error {
 		}
 		batch.Commands = append(batch.Commands, c)
 		hasWrites = hasWrites || modifiesCounters(c)
+		decodedBytes += counterCommandBytes(c)
 	}
 	list := counterList{Response: r.Response, perReplica: perReplica}
 	if hasWrites {
-		r.DiscardBody(len(body.Raw()))
+		r.KeepOnly(decodedBytes)
 		if err := reserveResults(r, batch.Commands); err != nil {
 			return err
 		}
@@ -110,6 +112,15 @@ func modifiesCounters(c *database.ChangeCounters) bool {
 		}
 	}
 	return false
+}
+
+// counterCommandBytes returns the memory of a decoded command.
+func counterCommandBytes(c *database.ChangeCounters) int64 {
+	n := int64(unsafe.Sizeof(*c)) + int64(len(c.ID))
+	for _, op := range c.Ops {
+		n += int64(unsafe.Sizeof(op)) + int64(len(op.Name))
+	}
+	return n
 }
 
 // decodeCounterOps decodes a document ID with a list of operations on its counters.
@@ -265,12 +276,12 @@ func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 		return bulkCommand{}, &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
 	}
 	c, err := decodeCounterOps(counters)
-	return bulkCommand{c, func(r *web.Response) { writeCountersResult(r, c) }}, err
+	return bulkCommand{cmd: c}, err
 }
 
 // writeCountersResult writes the result of a Counters command. It lists the final value of each
-// counter that the command names or lists, if the counter still exists.
-func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
+// counter that the command names or lists, if the counter still exists. A long list is streamed.
+func writeCountersResult(r *web.Response, c *database.ChangeCounters) error {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)
 	r.Str(`,"CountersDetail":{"Counters":[`)
@@ -291,8 +302,14 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 		if c.Out.Outcomes[i].Exists && lastOpIndex[strings.ToLower(c.Ops[i].Name)] == i {
 			list.appendOutcome(c, i)
 		}
+		if len(lastOpIndex) > keptDocumentsMax {
+			if err := r.FlushResultsIfFull(); err != nil {
+				return err
+			}
+		}
 	}
 	r.Str(`]}`)
 	writeDocumentChangeVectors(r, c.Out.Previous, c.Out.ChangeVector)
 	r.Str(`}`)
+	return nil
 }

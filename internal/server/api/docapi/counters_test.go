@@ -1,6 +1,7 @@
 package docapi_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -87,6 +88,22 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 	}
 	vector := resp.Get(t, "Results", 1, "DocumentChangeVector")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
+}
+
+func TestBulkDocs_StreamsLongListOfCounters(t *testing.T) {
+	t.Parallel()
+	const count = 20_000
+	operations := make([]string, count)
+	for i := range operations {
+		operations[i] = fmt.Sprintf(`{"Type":"Increment","CounterName":"c%d","Delta":%[1]d}`, i)
+	}
+	n := apitest.Start(t)
+	resp := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a","Document":{}},
+		{"Type":"Counters","Id":"a","Counters":{"DocumentId":"a","Operations":[`+strings.Join(operations, ",")+`]}}]}`)
+	resp.WantField(t, float64(count-1), "Results", 1, "CountersDetail", "Counters", count-1, "TotalValue")
+	if length := resp.Header.Get("Content-Length"); length != "" {
+		t.Errorf("the response has the Content-Length %s, want a stream", length)
+	}
 }
 
 // The ETag of a response with included counters changes with their values, although the documents

@@ -298,6 +298,7 @@ func (h *handler) putDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	r.KeepOnly(int64(cap(doc))) // The commit reuses the memory of the text and the parser.
 	if err := reserveUncompressed(r, doc); err != nil {
 		return err
 	}

@@ -19,6 +19,9 @@ const (
 	// The least and the usual memory of the result of an operation on a counter.
 	counterResultBytesMin = 208
 	counterResultBytes    = 768
+	// distinctCounterBytesMin is the least additional memory of each different counter: its change event
+	// and its entry in the document's list of names.
+	distinctCounterBytesMin = 96
 	// heldResultBytes is the memory of one result in a response that cannot be sent yet.
 	heldResultBytes = 192
 	// keptDocumentsMax is the number of IDs or commands above which a load or batch streams its results.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -37,7 +39,25 @@ func reserveResults(r *web.Request, commands []database.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	return r.ReserveEstimate(results*counterResultBytesMin, results*counterResultBytes)
+	minBytes := results*counterResultBytesMin + estimateDistinctCounters(changes)*distinctCounterBytesMin
+	return r.ReserveEstimate(minBytes, results*counterResultBytes)
+}
+
+// estimateDistinctCounters returns about how many different counters each of changes names, in total.
+// It counts their hashes in a bitmap with a byte for each operation, and is up to 6% too low.
+func estimateDistinctCounters(changes []*database.ChangeCounters) (distinct int64) {
+	var bitmap []byte
+	for _, c := range changes {
+		bitmap = append(bitmap[:0], make([]byte, len(c.Ops))...)
+		for i := range c.Ops {
+			bit := xxh3.HashString(c.Ops[i].Name) % (8 * uint64(len(bitmap)))
+			if mask := byte(1) << (bit % 8); bitmap[bit/8]&mask == 0 {
+				bitmap[bit/8] |= mask
+				distinct++
+			}
+		}
+	}
+	return distinct
 }
 
 // estimateListedCounters returns about how many counters the GetAll operations of changes return.

@@ -87,6 +87,14 @@ func (r *Request) DiscardBody(textBytes int) {
 	}
 }
 
+// KeepOnly tells r that the handler still needs only n bytes of what it has reserved so far. Later
+// reservations use the rest first.
+func (r *Request) KeepOnly(n int64) {
+	if m := r.memory; m != nil {
+		m.usedBytes = min(m.usedBytes, n)
+	}
+}
+
 // ReleaseExpected releases what was reserved with the body for a commit. A handler calls it if it does
 // not store the body.
 func (r *Request) ReleaseExpected() {
