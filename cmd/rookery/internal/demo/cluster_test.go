@@ -79,11 +79,28 @@ func (s *demoSession) expect(patterns ...string) {
 // run enters a console command, and waits for output that matches the patterns.
 func (s *demoSession) run(command string, patterns ...string) {
 	s.t.Helper()
+	// Node A leads and takes the client's writes, unless a busy machine has caused a failover.
+	if command == "kill A" {
+		patterns = slices.DeleteFunc(patterns, func(p string) bool {
+			return strings.Contains(p, "election: ") && s.lastNode(`node (.) leads;`) != "A" ||
+				strings.Contains(p, "the client writes to") && s.lastNode(`the client writes to node (.) now`) != "A"
+		})
+	}
 	s.transcript = append(s.transcript, "> "+command)
 	if _, err := fmt.Fprintln(s.commands, command); err != nil {
 		s.t.Fatal(err)
 	}
 	s.expect(patterns...)
+}
+
+// lastNode returns the tag that pattern captures in its last match in the output, or "A" if it has none.
+func (s *demoSession) lastNode(pattern string) string {
+	for _, line := range slices.Backward(s.transcript) {
+		if match := regexp.MustCompile(pattern).FindStringSubmatch(line); match != nil {
+			return match[1]
+		}
+	}
+	return "A"
 }
 
 // While a user injects faults into the demo cluster, the client keeps writing, and each command
@@ -95,7 +112,7 @@ func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startDemoCluster(t, flags...)
-			s.run("kill A", "the client writes to node", "election: ")
+			s.run("kill A", "node A was killed", "the client writes to node", "election: ")
 			s.run("status", " leads.*A is down")
 			s.run("kill A", "heal starts it again")
 			s.run("kill Z", "choose one of A to C")
