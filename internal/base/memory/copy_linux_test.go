@@ -24,7 +24,7 @@ func TestPrefault_MapsEveryPage(t *testing.T) {
 	resident := make([]byte, size/os.Getpagesize()+1)
 	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mapping[0])), size, uintptr(unsafe.Pointer(&resident[0])))
 	if errno != 0 {
-		t.Skipf("mincore: %v", errno)
+		t.Fatalf("mincore: %v", errno)
 	}
 	for page, state := range resident {
 		if state&1 == 0 {
