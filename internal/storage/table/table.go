@@ -304,10 +304,12 @@ func (w *writeOp) putSecondaryEntries() {
 		if w.err != nil || sameKey && w.id == w.oldID {
 			continue
 		}
+		// The new entry comes first. If the old one is alone on its page, each update of the row would
+		// otherwise free that page and allocate another.
+		w.putEntry(ix, tree)
 		if w.rowExists && (!sameKey || ix.allowsDuplicates()) {
 			w.removeEntry(ix, tree)
 		}
-		w.putEntry(ix, tree)
 	}
 }
 

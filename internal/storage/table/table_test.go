@@ -292,6 +292,23 @@ func TestPut_MovesRowsThatGrow(t *testing.T) {
 	fixture.MustView(t, func(tx storage.Tx) { fixture.wantMatchesModel(t, tx) })
 }
 
+func TestPut_AllocatesNoPagesForUpdatesOfTheOnlyRow(t *testing.T) {
+	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
+	defer fixture.MustClose(t)
+	fixture.MustUpdate(t, func(tx *storage.WriteTx) error {
+		fixture.put(t, tx, person{key: "k", town: "aa"})
+		before := tx.MemoryShare()
+		for i := range uint64(20) {
+			fixture.put(t, tx, person{key: "k", number: i + 1, town: fmt.Sprintf("%02d", i)})
+		}
+		if after := tx.MemoryShare(); after != before {
+			t.Errorf("the updates raised the transaction's share of memory from %v to %v", before, after)
+		}
+		fixture.wantMatchesModel(t, tx)
+		return nil
+	})
+}
+
 func TestPut_RejectsBeforeWriting(t *testing.T) {
 	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer fixture.MustClose(t)
