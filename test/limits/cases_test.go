@@ -59,6 +59,16 @@ func writeCases() []testCase {
 				`{"Type":"Increment","CounterName":"c#"}`, `]}}]}`),
 		},
 		{
+			name: "batch of one new counter", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"Commands":[{"Type":"PUT","Id":"d","Document":{}},{"Type":"Counters","Id":"d","Counters":{"DocumentId":"d","Operations":[`,
+				`{"Type":"Increment","CounterName":"c"}`, `]}}]}`),
+		},
+		{
+			name: "batch of missing counters", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"Commands":[{"Type":"PUT","Id":"d","Document":{}},{"Type":"Counters","Id":"d","Counters":{"DocumentId":"d","Operations":[`,
+				`{"Type":"Get","CounterName":"c#"}`, `]}}]}`),
+		},
+		{
 			name: "batch of counter lists", database: "many", target: "POST counters", mayBeRefused: true,
 			text: list(`{"Documents":[{"DocumentId":"items/1","Operations":[{"Type":"Increment","CounterName":"c1"},`, `{"Type":"GetAll"}`, `]}]}`)(20 << 10),
 		},

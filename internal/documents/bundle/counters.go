@@ -91,11 +91,11 @@ func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id 
 	return result, nil
 }
 
-// recordCounterChanges records one change event for each changed counter, however many operations
-// touched it. The event type depends on the state before the first operation and after the last.
-func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.Outcome) {
-	type span struct{ first, last int32 } // the outcomes that changed one counter first and last
-	var spans []span
+// outcomeSpan holds the positions of the first and the last outcome that changed one counter.
+type outcomeSpan struct{ first, last int32 }
+
+// changedCounters returns a span for each counter that has changed, in the order of their first changes.
+func changedCounters(outcomes []counter.Outcome) (spans []outcomeSpan) {
 	indexByName := map[string]int{}
 	for i := range outcomes {
 		if !outcomes[i].Changed {
@@ -106,11 +106,17 @@ func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.
 		if !ok {
 			index = len(spans)
 			indexByName[name] = index
-			spans = append(spans, span{first: int32(i)})
+			spans = append(spans, outcomeSpan{first: int32(i)})
 		}
 		spans[index].last = int32(i)
 	}
-	for _, changed := range spans {
+	return spans
+}
+
+// recordCounterChanges records one change event for each changed counter, however many operations
+// touched it. The event type depends on the state before the first operation and after the last.
+func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.Outcome) {
+	for _, changed := range changedCounters(outcomes) {
 		existed, out := outcomes[changed.first].Existed, &outcomes[changed.last]
 		event := changes.Counter{
 			Type: changes.Increment, Name: out.Name, Value: out.Total,

@@ -33,12 +33,13 @@ type listEdit struct {
 	entry   []byte // the new element of the list; nil if the extension no longer exists
 }
 
-// counterEdits returns the edits for the counters that have changed.
-func counterEdits(outcomes []counter.Outcome) (edits []listEdit) {
-	for i := range outcomes {
-		if out := &outcomes[i]; out.Changed {
-			edits = append(edits, nameEdit(out.Name, out.Existed, out.Exists))
-		}
+// counterEdits returns one edit for each counter that has changed.
+func counterEdits(outcomes []counter.Outcome) []listEdit {
+	spans := changedCounters(outcomes)
+	edits := make([]listEdit, len(spans))
+	for i, changed := range spans {
+		last := &outcomes[changed.last]
+		edits[i] = nameEdit(last.Name, outcomes[changed.first].Existed, last.Exists)
 	}
 	return edits
 }

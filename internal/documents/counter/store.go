@@ -52,15 +52,16 @@ const (
 
 // Op is one operation on one counter.
 type Op struct {
-	Kind  OpKind
-	Name  string // case-insensitive; a counter keeps the casing that it was created with
-	Value int64
-	Parts Parts
+	Kind       OpKind
+	OmitsParts bool   // the Outcome has no Parts, which saves memory in a large batch
+	Name       string // case-insensitive; a counter keeps the casing that it was created with
+	Value      int64
+	Parts      Parts
 }
 
 // Outcome is the result of an Op.
 type Outcome struct {
-	Counter      // the state after the operation
+	Counter      // the state after the operation; zero if it neither exists nor has changed
 	Existed bool // the counter existed before the operation
 	Exists  bool // the counter exists after the operation
 	Changed bool // the operation wrote something
@@ -96,8 +97,9 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 	}
 	out := Outcome{Existed: w.parts.Live()}
 	if !w.isChangedBy(op) {
-		out.Exists = out.Existed
-		out.Counter = w.counter()
+		if out.Exists = out.Existed; out.Exists {
+			out.Counter = w.result(op)
+		}
 		return out, nil
 	}
 	if total, _ := w.parts.Total(); op.Kind == Increment && !w.parts.Fits(s.currentReplicaID(), op.Value) {
@@ -107,7 +109,7 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 		return Outcome{}, err
 	}
 	w.apply(s.currentReplicaID(), op)
-	out.Exists, out.Changed, out.Counter = w.parts.Live(), true, w.counter()
+	out.Exists, out.Changed, out.Counter = w.parts.Live(), true, w.result(op)
 	return out, w.put(s, tx)
 }
 
@@ -260,6 +262,15 @@ func (w *groupWrite) apply(replicaID string, op Op) {
 func (w *groupWrite) counter() Counter {
 	total, _ := w.parts.Total()
 	return Counter{Name: w.name, Total: total, Etag: w.version.etag, ChangeVector: string(w.version.vector), Parts: w.parts}
+}
+
+// result returns the counter for the Outcome of op.
+func (w *groupWrite) result(op Op) Counter {
+	c := w.counter()
+	if op.OmitsParts {
+		c.Parts = nil
+	}
+	return c
 }
 
 // put stores the group, splitting it in two if it has become too large. The half without the

@@ -144,7 +144,7 @@ func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasR
 	for i, c := range commands {
 		batch.Commands[i] = c.cmd
 	}
-	if err := reserveResults(r, batch.Commands); err != nil {
+	if err := reserveResults(r, batch.Commands, true); err != nil {
 		return err
 	}
 	if len(commands) > 0 || hasReadSet || idempotency != nil {
@@ -200,9 +200,12 @@ func commandsBytes(body jsondoc.Value) (minBytes, maxBytes int64) {
 			listBytes = size - int64(len(document.Raw()))
 		}
 		maxBytes += count*commandBytes + commandTextFactor*listBytes
-		if kind, _ := command.Field("Type"); string(kind.Raw()) == `"DELETE"` {
+		switch kind, _ := command.Field("Type"); string(kind.Raw()) {
+		case `"DELETE"`:
 			minBytes += deleteBytesMin
-		} else {
+		case `"Counters"`: // Its operations take the place of the documents in the reservation for the body.
+			minBytes += commandBytesMin
+		default:
 			minBytes += count*commandBytesMin + listBytes
 		}
 	}

@@ -20,7 +20,7 @@ func (b *bulkInsert) addCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	if !ok {
 		return &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
 	}
-	cmd, err := decodeCounterOps(counters)
+	cmd, err := decodeCounterOps(counters, false)
 	if err == nil {
 		b.currentBatch.add(c, insertCounters, id, cmd)
 	}

@@ -58,7 +58,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	batch := database.Batch{Commands: make([]database.Command, 0, documents.Len())}
 	hasWrites, decodedBytes := false, int64(0)
 	for item := range documents.Items() {
-		c, err := decodeCounterOps(item)
+		c, err := decodeCounterOps(item, perReplica)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	list := counterList{Response: r.Response, perReplica: perReplica}
 	if hasWrites {
 		r.KeepOnly(decodedBytes)
-		if err := reserveResults(r, batch.Commands); err != nil {
+		if err := reserveResults(r, batch.Commands, false); err != nil {
 			return err
 		}
 		if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
@@ -123,8 +123,9 @@ func counterCommandBytes(c *database.ChangeCounters) int64 {
 	return n
 }
 
-// decodeCounterOps decodes a document ID with a list of operations on its counters.
-func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
+// decodeCounterOps decodes a document ID with a list of operations on its counters. If perReplica is
+// true, their results include the value of each replica.
+func decodeCounterOps(v jsondoc.Value, perReplica bool) (*database.ChangeCounters, error) {
 	if v.Kind() != jsondoc.Object {
 		return nil, &web.InvalidError{
 			What: "operations on counters", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object with DocumentId and Operations",
@@ -147,6 +148,7 @@ func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
 		if err != nil {
 			return nil, err
 		}
+		op.OmitsParts = !perReplica
 		c.Ops = append(c.Ops, op)
 	}
 	return c, nil
@@ -275,7 +277,7 @@ func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	if !ok {
 		return bulkCommand{}, &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
 	}
-	c, err := decodeCounterOps(counters)
+	c, err := decodeCounterOps(counters, false)
 	return bulkCommand{cmd: c}, err
 }
 
@@ -285,21 +287,29 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) error {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)
 	r.Str(`,"CountersDetail":{"Counters":[`)
-	lastOpIndex := make(map[string]int, len(c.Ops))
+	lastOpIndex := map[string]int{} // of the counters that exist at the end
 	for i := range c.Ops {
-		lastOpIndex[strings.ToLower(c.Ops[i].Name)] = i
+		if name := strings.ToLower(c.Ops[i].Name); c.Out.Outcomes[i].Exists {
+			lastOpIndex[name] = i
+		} else {
+			delete(lastOpIndex, name)
+		}
 		for _, listed := range c.Out.Lists[i] {
 			lastOpIndex[strings.ToLower(listed.Name)] = i
 		}
 	}
+	isLast := func(name string, i int) bool {
+		last, ok := lastOpIndex[strings.ToLower(name)]
+		return ok && last == i
+	}
 	list := counterList{Response: r}
 	for i := range c.Ops {
 		for _, listed := range c.Out.Lists[i] {
-			if lastOpIndex[strings.ToLower(listed.Name)] == i {
+			if isLast(listed.Name, i) {
 				list.appendCounter(c.Out.ID, &listed)
 			}
 		}
-		if c.Out.Outcomes[i].Exists && lastOpIndex[strings.ToLower(c.Ops[i].Name)] == i {
+		if c.Out.Outcomes[i].Exists && isLast(c.Ops[i].Name, i) {
 			list.appendOutcome(c, i)
 		}
 		if len(lastOpIndex) > keptDocumentsMax {

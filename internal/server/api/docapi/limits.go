@@ -17,11 +17,15 @@ const (
 	// followerCopiesMax limits the further copies in messages to followers.
 	followerCopiesMax = 3
 	// The least and the usual memory of the result of an operation on a counter.
-	counterResultBytesMin = 208
+	counterResultBytesMin = 144
 	counterResultBytes    = 768
+	// counterPartsBytesMin is the least additional memory of a result with the value of each replica.
+	counterPartsBytesMin = 64
+	// missingCounterBytes is the memory of the result of a read or a delete that finds no counter.
+	missingCounterBytes = 80
 	// distinctCounterBytesMin is the least additional memory of each different counter: its change event
 	// and its entry in the document's list of names.
-	distinctCounterBytesMin = 96
+	distinctCounterBytesMin = 160
 	// heldResultBytes is the memory of one result in a response that cannot be sent yet.
 	heldResultBytes = 192
 	// keptDocumentsMax is the number of IDs or commands above which a load or batch streams its results.

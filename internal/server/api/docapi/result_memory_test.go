@@ -1,11 +1,15 @@
 package docapi
 
 import (
+	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 func TestEstimateDistinctCounters_IsSlightlyLowAtMost(t *testing.T) {
@@ -21,4 +25,33 @@ func TestEstimateDistinctCounters_IsSlightlyLowAtMost(t *testing.T) {
 			t.Errorf("the estimate is %d for %d counters", got, want)
 		}
 	}
+}
+
+func TestMissingCounterOps_ExcludesStoredAndCreatedCounters(t *testing.T) {
+	t.Parallel()
+	db := databasetest.Open(t, time.Unix(1e9, 0))
+	defer db.MustClose()
+	db.MustPut("d", `{}`)
+	db.MustDo(&database.ChangeCounters{ID: "d", Ops: []counter.Op{{Kind: counter.Increment, Name: "stored"}}})
+	changes := []*database.ChangeCounters{
+		{ID: "d", Ops: []counter.Op{
+			{Kind: counter.Get, Name: "missing"},
+			{Kind: counter.Delete, Name: "missing"},
+			{Kind: counter.Get, Name: "created"}, // It does not exist yet.
+			{Kind: counter.Put, Name: "created"},
+			{Kind: counter.Get, Name: "STORED"},
+			{Kind: counter.GetAll},
+		}},
+		{ID: "D", Ops: []counter.Op{{Kind: counter.Get, Name: "Created"}, {Kind: counter.Delete, Name: "stored"}}},
+	}
+	db.MustView(func(tx *storage.ReadTx) error {
+		var got []string
+		for op := range missingCounterOps(tx, db.DB, changes, 1000) {
+			got = append(got, op.Name)
+		}
+		if want := []string{"missing", "missing", "created"}; !slices.Equal(got, want) {
+			t.Errorf("the operations on %q find no counter, want %q", got, want)
+		}
+		return nil
+	})
 }
