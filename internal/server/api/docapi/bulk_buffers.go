@@ -31,12 +31,12 @@ func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 
 // document copies v, a value in the request body, into b.documents and returns it as a document.
 func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
-	start := len(b.documents)
-	// The buffer for a large batch is allocated at once, because growing it step by step would copy
-	// the documents several times.
-	if start == 0 && len(b.body) > web.PooledBytesMax {
+	// The buffer for many or large documents is allocated at once, because growing it step by step
+	// would copy them several times. A large batch of other commands does not need it.
+	if cap(b.documents) < len(b.body) && len(b.documents)+len(v.Raw()) > web.PooledBytesMax {
 		b.documents = make([]byte, 0, len(b.body))
 	}
+	start := len(b.documents)
 	// If this reallocates, earlier documents stay valid in the old array.
 	b.documents = b.parser.AppendValue(b.documents, v)
 	return b.documents[start:len(b.documents):len(b.documents)]
