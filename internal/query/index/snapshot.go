@@ -2,6 +2,7 @@ package index
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -42,6 +43,9 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 	}
 	x.recordQuery()
 	sn, err := x.openSnapshot()
+	if _, closed := errors.AsType[*storage.ClosedError](err); closed { // since the check above
+		return nil, &RemovedError{Name: x.Name()}
+	}
 	if err == nil {
 		sn.indexedEtag = status.indexedEtag // read before the snapshot was opened, so it is a lower bound
 	}
