@@ -31,15 +31,26 @@ func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 
 // document copies v, a value in the request body, into b.documents and returns it as a document.
 func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
-	// The buffer for many or large documents is allocated at once, because growing it step by step
-	// would copy them several times. A large batch of other commands does not need it.
-	if cap(b.documents) < len(b.body) && len(b.documents)+len(v.Raw()) > web.PooledBytesMax {
-		b.documents = make([]byte, 0, len(b.body))
-	}
 	start := len(b.documents)
+	// The buffer for a large batch is allocated at once, because growing it step by step would copy
+	// the documents several times. The index of a document is rarely larger than its text.
+	if start == 0 && len(b.body) > web.PooledBytesMax {
+		b.documents = make([]byte, 0, min(len(b.body), 2*b.putCommandsBytes()))
+	}
 	// If this reallocates, earlier documents stay valid in the old array.
 	b.documents = b.parser.AppendValue(b.documents, v)
 	return b.documents[start:len(b.documents):len(b.documents)]
+}
+
+// putCommandsBytes returns the size of the text of the commands in b.body that have a document.
+func (b *bulkBuffers) putCommandsBytes() (size int) {
+	commands, _ := jsondoc.Doc(b.body).Root().Field("Commands")
+	for command := range commands.Items() {
+		if document, _ := command.Field("Document"); document.Kind() == jsondoc.Object {
+			size += len(command.Raw())
+		}
+	}
+	return size
 }
 
 // release returns b to the pool, unless its buffers are too large. Nothing parsed from the request
