@@ -53,12 +53,14 @@ func (b *bulkBuffers) putCommandsBytes() (size int) {
 	return size
 }
 
-// release returns b to the pool, unless its buffers are too large. Nothing parsed from the request
-// may be used afterwards.
+// isLarge reports whether the buffers are too large for the pool.
+func (b *bulkBuffers) isLarge() bool {
+	return cap(b.body) > web.PooledBytesMax || cap(b.documents) > web.PooledBytesMax
+}
+
+// release returns b, which must not be large, to the pool. Nothing parsed from the request may be
+// used afterwards.
 func (b *bulkBuffers) release() {
-	if cap(b.body) > web.PooledBytesMax || cap(b.documents) > web.PooledBytesMax {
-		return
-	}
 	if invariant.Enabled { // Make any use after release fail visibly.
 		clear(b.body)
 		clear(b.documents)

@@ -15,7 +15,7 @@ import (
 // writes its result after it has run.
 type bulkCommand struct {
 	cmd         database.Command
-	writeResult func(r *web.Response) // nil for counters; see writeCountersResult
+	writeResult func(r *web.Response) // nil for deletes and counters; see writeBatchResults
 }
 
 // bulkRequest holds the state of one bulk_docs request while its commands are decoded and run.
@@ -113,6 +113,9 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if buffers.isLarge() {
+		b.buffers = nil // The body is garbage now, unless a command refers to it.
+	}
 	if err := b.readContents(); err != nil {
 		return err
 	}
@@ -121,7 +124,9 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	}
 	// Release the buffers only on success. After an error, such as a client disconnect, the write
 	// may still be using them.
-	b.buffers.release()
+	if b.buffers != nil {
+		b.buffers.release()
+	}
 	return nil
 }
 
@@ -173,10 +178,15 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) error {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		if counters, ok := c.cmd.(*database.ChangeCounters); !ok {
+		switch cmd := c.cmd.(type) {
+		case *database.Delete: // A batch can have millions, so they have no closures.
+			writeDeleteResult(r, cmd.ID, cmd.Out.Existed, cmd.Out.ChangeVector)
+		case *database.ChangeCounters:
+			if err := writeCountersResult(r, cmd); err != nil {
+				return err
+			}
+		default:
 			c.writeResult(r)
-		} else if err := writeCountersResult(r, counters); err != nil {
-			return err
 		}
 		if len(commands) > keptDocumentsMax {
 			if err := r.FlushResultsIfFull(); err != nil {

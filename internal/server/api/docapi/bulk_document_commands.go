@@ -69,8 +69,7 @@ func (*bulkRequest) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 		c := &database.DeletePrefix{Prefix: id}
 		return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.Prefix, c.Count > 0, "") }}, nil
 	}
-	c := &database.Delete{ID: id, Expected: expected}
-	return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.ID, c.Out.Existed, c.Out.ChangeVector) }}, nil
+	return bulkCommand{cmd: &database.Delete{ID: id, Expected: expected}}, nil
 }
 
 // decodeSaveRevision decodes a ForceRevisionCreation, which saves the stored version of a document
