@@ -480,3 +480,6 @@ func memoryLimitBytes(o Options) int64 {
 
 // Memory returns the budget from which all requests and jobs of the node reserve memory.
 func (s *Server) Memory() *memory.Budget { return s.memory }
+
+// Schemas returns the cache of the compiled JSON Schemas of all databases on the node.
+func (s *Server) Schemas() *validation.Cache { return s.schemas }

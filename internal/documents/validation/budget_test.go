@@ -126,7 +126,7 @@ func TestCheckConfiguration_LimitsOnlyNewSchemas(t *testing.T) {
 	defer account.Close()
 	schema := fmt.Sprintf(`"C<i>":{"Schema":%q}`, `{"allOf":[`+series(50, `{}`)+`]}`)
 	text := []byte(`{"ValidatorsPerCollection":{` + series(10, schema) + `}}`)
-	if err := validation.CheckConfiguration(memory.NewContext(t.Context(), account), text, nil); fault.Of(err) != fault.TooLarge {
+	if err := validation.CheckConfiguration(memory.NewContext(t.Context(), account), text); fault.Of(err) != fault.TooLarge {
 		t.Errorf("got %v, want the limit for all schemas", err)
 	}
 	if set, err := validation.NewCache(nil).ParseConfiguration(text, nil); len(set) != 10 {

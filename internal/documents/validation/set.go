@@ -19,6 +19,14 @@ import (
 // A Set holds the enabled schemas by the folded names of their collections.
 type Set map[string]*Schema
 
+// find returns the schema of a collection if it has the given text, and otherwise nil.
+func (set Set) find(key, text string) *Schema {
+	if s := set[key]; s != nil && s.text == text {
+		return s
+	}
+	return nil
+}
+
 // configuration is the property SchemaValidation of a database record.
 type configuration struct {
 	Disabled                bool
@@ -65,17 +73,23 @@ func MergeConfigurations(stored, imported []byte) ([]byte, error) {
 	return json.Marshal(configuration{ValidatorsPerCollection: merged})
 }
 
-// CheckConfiguration checks a configuration before it is stored, with the limits of Compile. It trusts
-// the unchanged schemas of previous. A schema must be valid even if it is disabled.
-func CheckConfiguration(ctx context.Context, text []byte, previous Set) error {
+// CheckConfiguration checks a configuration before it is stored, with the limits of Compile. A schema
+// must be valid even if it is disabled.
+func CheckConfiguration(ctx context.Context, text []byte) error {
+	return checkConfiguration(ctx, text, nil, func(string, *Schema) {})
+}
+
+// checkConfiguration trusts the unchanged schemas of previous, and passes the others to keep.
+func checkConfiguration(ctx context.Context, text []byte, previous Set, keep func(key string, s *Schema)) error {
 	var totalBytes int64
 	limitBytes := memory.FromContext(ctx).BytesMax() / configurationShare
 	_, err := parseConfiguration(text, func(key, source string) (_ *Schema, err error) {
-		s := previous[key]
-		if s == nil || s.text != source {
+		s := previous.find(key, source)
+		if s == nil {
 			if s, err = Compile(ctx, source); err != nil {
 				return nil, err
 			}
+			keep(key, s)
 		}
 		if totalBytes += s.sizeBytes; totalBytes > limitBytes {
 			return nil, &LimitError{Limit: limitBytes >> 20, Unit: "MiB for all schemas of a database (see Memory.LimitInMb)"}

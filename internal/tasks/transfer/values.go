@@ -199,7 +199,7 @@ func checkRecordPart(ctx context.Context, name string, value []byte) (err error)
 	case state.DataArchivalProperty:
 		_, err = expiry.ParseConfiguration(docstore.Archival, value)
 	case state.SchemaValidationProperty:
-		err = validation.CheckConfiguration(ctx, value, nil)
+		err = validation.CheckConfiguration(ctx, value)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, value)
 	case "TimeSeries":

@@ -49,7 +49,7 @@ func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	case state.SchemaValidationProperty:
 		account := env.Server.Memory().Open(memory.Holder{Name: "compile schemas"})
 		defer account.Close()
-		err = validation.CheckConfiguration(memory.NewContext(context.Background(), account), text, nil)
+		err = validation.CheckConfiguration(memory.NewContext(context.Background(), account), text)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, text)
 	case "DocumentsCompression":

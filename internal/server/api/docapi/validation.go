@@ -30,9 +30,11 @@ func (h *handler) postSchemaValidation(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := validation.CheckConfiguration(r.HTTP.Context(), text, r.DB.Store().Config().Schemas); err != nil {
+	prepared, err := h.server.Schemas().Prepare(r.HTTP.Context(), text, r.DB.Store().Config().Schemas)
+	if err != nil {
 		return err
 	}
+	defer prepared.Close()
 	return h.env.WithRecordEtag(r, func(expected uint64) error {
 		return h.putRecordFieldIfMatch(r, state.SchemaValidationProperty, text, expected, validation.Warnings(text)...)
 	})
