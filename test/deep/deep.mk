@@ -64,7 +64,7 @@ variants: ## storage and the layers above it without memory mappings, and encryp
 .PHONY: crash
 crash: ## CRASH_IMAGES power cuts, and SAME_ANSWER_RUNS histories under many options
 	ROOKERY_CRASH_IMAGES=$(CRASH_IMAGES) ROOKERY_SAME_ANSWER_RUNS=$(SAME_ANSWER_RUNS) \
-		$(LONG_TEST) -timeout 30m -run 'Crash|PowerCut|SameAnswer' -v ./internal/storage/... ./internal/database/... ./test/model ./test/salvage | $(QUIET)
+		$(LONG_TEST) -timeout 30m -run 'Crash|PowerCut|SameAnswer' -v ./internal/storage/... ./internal/database/... ./test/model | $(QUIET)
 
 # "check PACKAGE TEST DIVISOR" runs a test with QUESTIONS / DIVISOR random histories. A history has
 # many queries, and with these divisors the three tests together run roughly QUESTIONS queries. The

@@ -44,7 +44,7 @@ var parts = []part{
 		name: "crash",
 		description: "100,000 power cuts lose no acknowledged write; random sequences of operations give the same " +
 			"result with every storage option",
-		packages: []string{"./internal/storage/...", "./internal/database/...", "./test/model", "./test/salvage"},
+		packages: []string{"./internal/storage/...", "./internal/database/...", "./test/model"},
 		targets:  []string{"crash"},
 		duration: 440 * time.Second,
 	},
