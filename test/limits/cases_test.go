@@ -69,6 +69,15 @@ func writeCases() []testCase {
 				`{"Type":"Get","CounterName":"c#"}`, `]}}]}`),
 		},
 		{
+			name: "batch of reads of one counter", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"Commands":[{"Type":"PUT","Id":"d","Document":{}},{"Type":"Counters","Id":"d","Counters":{"DocumentId":"d","Operations":[`+
+				`{"Type":"Increment","CounterName":"c"},`, `{"Type":"Get","CounterName":"c"}`, `]}}]}`),
+		},
+		{
+			name: "batch of deletes of counters", database: "attached", target: "POST counters",
+			body: list(`{"Documents":[{"DocumentId":"small","Operations":[`, `{"Type":"Delete","CounterName":"c#"}`, `]}]}`),
+		},
+		{
 			name: "batch of counter lists", database: "many", target: "POST counters", mayBeRefused: true,
 			text: list(`{"Documents":[{"DocumentId":"items/1","Operations":[{"Type":"Increment","CounterName":"c1"},`, `{"Type":"GetAll"}`, `]}]}`)(20 << 10),
 		},

@@ -155,6 +155,8 @@ type groupWrite struct {
 	parts Parts
 	// buffer for the encoded countrow.FieldCounters
 	field []byte
+	// lastVector is the change vector of the last result, which further reads of its group share.
+	lastVector string
 }
 
 // version is the etag and change vector of a write.
@@ -203,7 +205,9 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 	if w.position.Start == w.position.End {
 		return nil
 	}
-	w.name = string(w.position.Name)
+	if w.name != string(w.position.Name) { // The usual case needs no copy.
+		w.name = string(w.position.Name)
+	}
 	if w.parts, ok = w.group.DecodeParts(w.position.Parts); !ok {
 		return corruptError(document, fmt.Sprintf("the counter %q cannot be read", w.name))
 	}
@@ -261,7 +265,10 @@ func (w *groupWrite) apply(replicaID string, op Op) {
 // counter returns the current state of the counter.
 func (w *groupWrite) counter() Counter {
 	total, _ := w.parts.Total()
-	return Counter{Name: w.name, Total: total, Etag: w.version.etag, ChangeVector: string(w.version.vector), Parts: w.parts}
+	if w.lastVector != string(w.version.vector) {
+		w.lastVector = string(w.version.vector)
+	}
+	return Counter{Name: w.name, Total: total, Etag: w.version.etag, ChangeVector: w.lastVector, Parts: w.parts}
 }
 
 // result returns the counter for the Outcome of op.

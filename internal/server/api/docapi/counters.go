@@ -43,7 +43,11 @@ var counterOpKinds = map[string]counter.OpKind{
 // that only reads counters bypasses the write queue; clients send one when the counter names do not
 // fit in a URL.
 func (h *handler) postCounters(r *web.Request) error {
-	body, err := r.ReadObject()
+	var body jsondoc.Value
+	err := r.ParseBody(web.BatchBody, func(text []byte) (err error) {
+		body, err = web.ParseObject(text)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -53,6 +57,9 @@ func (h *handler) postCounters(r *web.Request) error {
 	}
 	documents, err := web.ArrayField(body, "Documents", "documents with operations")
 	if err != nil {
+		return err
+	}
+	if err := r.Reserve(estimateCounterCommandsBytes(documents)); err != nil {
 		return err
 	}
 	batch := database.Batch{Commands: make([]database.Command, 0, documents.Len())}
@@ -112,6 +119,17 @@ func modifiesCounters(c *database.ChangeCounters) bool {
 		}
 	}
 	return false
+}
+
+// estimateCounterCommandsBytes returns the memory for decoding a list of documents with operations. It
+// omits their IDs and names, which take the place of the body's text.
+func estimateCounterCommandsBytes(documents jsondoc.Value) (n int64) {
+	for item := range documents.Items() {
+		operations, _ := item.Field("Operations")
+		n += int64(unsafe.Sizeof(database.ChangeCounters{}))
+		n += int64(unsafe.Sizeof(counter.Op{})) * int64(operations.Len())
+	}
+	return n
 }
 
 // counterCommandBytes returns the memory of a decoded command.

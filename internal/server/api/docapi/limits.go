@@ -8,7 +8,8 @@ const (
 	// share of pages. Lists inside a command take commandTextFactor times their text.
 	commandBytes      = 1024
 	commandTextFactor = 3
-	// The least that a command and a delete take. Only these amounts can get a batch refused.
+	// The least that a command and a delete take. Only these amounts can get a batch refused. A delete
+	// takes about twice as much, but has no document to use its share of the body's reservation.
 	commandBytesMin = 656
 	deleteBytesMin  = 64
 	// clusterWideCopies counts the copies of a cluster-wide transaction that exist at once, apart from
@@ -19,6 +20,8 @@ const (
 	// The least and the usual memory of the result of an operation on a counter.
 	counterResultBytesMin = 144
 	counterResultBytes    = 768
+	// counterReadBytesMin replaces counterResultBytesMin for a read, whose result shares its strings.
+	counterReadBytesMin = 112
 	// counterPartsBytesMin is the least additional memory of a result with the value of each replica.
 	counterPartsBytesMin = 64
 	// missingCounterBytes is the memory of the result of a read or a delete that finds no counter.

@@ -61,10 +61,14 @@ func reserveResults(r *web.Request, commands []database.Command, oncePerCounter 
 
 // counterOpBytesMin returns the least memory of the result of op, if its counter exists.
 func counterOpBytesMin(op *counter.Op) int64 {
-	if op.OmitsParts {
-		return counterResultBytesMin
+	n := int64(counterResultBytesMin)
+	if op.Kind == counter.Get {
+		n = counterReadBytesMin
 	}
-	return counterResultBytesMin + counterPartsBytesMin
+	if !op.OmitsParts {
+		n += counterPartsBytesMin
+	}
+	return n
 }
 
 // nameFilter is a Bloom filter with one hash function. With a byte for each name, up to 12% of the

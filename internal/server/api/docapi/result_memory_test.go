@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
@@ -24,6 +25,28 @@ func TestEstimateDistinctCounters_IsSlightlyLowAtMost(t *testing.T) {
 		if got > want || got*100 < want*93 {
 			t.Errorf("the estimate is %d for %d counters", got, want)
 		}
+	}
+}
+
+// counterReadBytesMin relies on this.
+func TestChangeCounters_ReadsShareTheirStrings(t *testing.T) {
+	t.Parallel()
+	db := databasetest.Open(t, time.Unix(1e9, 0))
+	defer db.MustClose()
+	db.MustPut("d", `{}`)
+	increment := counter.Op{Kind: counter.Increment, Name: "Likes", Value: 1}
+	read := counter.Op{Kind: counter.Get, Name: "Likes"}
+	c := &database.ChangeCounters{ID: "d", Ops: []counter.Op{increment, read, read, increment, read}}
+	db.MustDo(c)
+	out := c.Out.Outcomes
+	if unsafe.StringData(out[1].Name) != unsafe.StringData(out[2].Name) {
+		t.Error("each read has a copy of the name")
+	}
+	if unsafe.StringData(out[1].ChangeVector) != unsafe.StringData(out[2].ChangeVector) {
+		t.Error("each read has a copy of the change vector")
+	}
+	if out[4].ChangeVector == out[2].ChangeVector {
+		t.Errorf("the change vector is still %s after an increment", out[4].ChangeVector)
 	}
 }
 
