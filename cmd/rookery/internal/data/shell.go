@@ -131,6 +131,9 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		if isFirst {
 			line = strings.TrimPrefix(line, byteOrderMark)
 		}
+		if interruptsDelete(text.String(), line) {
+			return cli.Usagef(`the query of .delete did not run: end it with ";" before the line %q`, line)
+		}
 		text.WriteString(line)
 		text.WriteByte('\n')
 		if !s.isWholeInput(text.String()) {

@@ -47,6 +47,17 @@ func (s *shell) isWholeInput(text string) bool {
 	return !s.isInteractive || isReadyToRun(argument)
 }
 
+// interruptsDelete reports whether line is a dot command that follows a delete by query without its
+// ";". The parser would append the command to the query's last name or string, as in "keep".quit, and
+// the query would then match other documents.
+func interruptsDelete(pending, line string) bool {
+	if _, _, isDotCommand := cutDotCommand(line); !isDotCommand {
+		return false
+	}
+	name, query, _ := cutDotCommand(strings.ReplaceAll(pending, "\\\n", "\n"))
+	return name == "delete" && isQuery(query)
+}
+
 // endsQuery reports whether text ends with a ";" that does not belong to an unfinished script.
 func endsQuery(text string) bool {
 	return strings.HasSuffix(text, ";") && (isReadyToRun(text) || isQuery(text))

@@ -138,7 +138,11 @@ func (s *shell) putDocument(argument string) error {
 	if err := cli.Confirm(s.cmd, "save the document %q", id); err != nil {
 		return err
 	}
-	id, err = storeDocument(s.cmd, s.db, id, doc, &version.Metadata.ChangeVector)
+	expected := &version.Metadata.ChangeVector
+	if strings.HasSuffix(id, "|") {
+		expected = nil // Without a precondition, the server skips the numbers that are taken.
+	}
+	id, err = storeDocument(s.cmd, s.db, id, doc, expected)
 	return cli.PrintIfOK(s.cmd, explainConflict(err), "Document %q saved.", id)
 }
 
@@ -156,10 +160,24 @@ func (s *shell) deleteDocuments(argument string) error {
 		return cmp.Or(err, fmt.Errorf("document %q does not exist", id))
 	}
 	s.showChanges(old, nil)
+	s.showDeletedExtensions(old)
 	if err := cli.Confirm(s.cmd, "delete the document %q", id); err != nil {
 		return err
 	}
 	return cli.PrintIfOK(s.cmd, s.deleteVersions(version), "Document %q deleted.", id)
+}
+
+// showDeletedExtensions prints how many attachments, counters and time series are deleted with doc.
+func (s *shell) showDeletedExtensions(doc json.RawMessage) {
+	var stored struct {
+		Metadata map[string]any `json:"@metadata"`
+	}
+	_ = json.Unmarshal(doc, &stored) // It was decoded from JSON.
+	for _, name := range []string{"@attachments", "@counters", "@timeseries"} {
+		if list, _ := stored.Metadata[name].([]any); len(list) > 0 {
+			cli.Notef(s.cmd, "- %s (%d)", name, len(list))
+		}
+	}
 }
 
 // deleteVersions deletes nothing if any of the documents has changed.

@@ -30,6 +30,10 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 		{".delete from Wrens // not all;\nwhere N = 9;", "", "a b,6\nwrens/1,8"},
 		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,8"},
 		{".delete wrens/1", "- N: 8\n", ""},
+		{`.put wrens/2 {"N": 2, "@metadata": {"@collection": "Wrens"}}`, "+ N: 2\n", "wrens/2,2"},
+		{`.put wrens| {"N": 3, "@metadata": {"@collection": "Wrens"}}`, "+ N: 3\n", "wrens/2,2\nwrens/3,3"},
+		{`from Wrens where N = 3 update { incrementCounter(this, "c") }`, "incrementCounter", "wrens/2,2\nwrens/3,3"},
+		{".delete wrens/3", "- @counters (1)\n", "wrens/2,2"},
 	} {
 		before := read()
 		_, shown, err := program.Run(t, step.input, "shell", url)
@@ -44,6 +48,20 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 	for _, input := range []string{".put", ".put a", ".put a [1]", ".put a {", ".delete", ".delete missing", ".delete a b"} {
 		if _, _, err := program.Run(t, input, "shell", url, "--yes"); err == nil {
 			t.Errorf("%s succeeded", input)
+		}
+	}
+}
+
+func TestShell_RefusesDotCommandInUnfinishedDelete(t *testing.T) {
+	t.Parallel()
+	url := clitest.StartSample(t)
+	for _, input := range []string{
+		".delete from Herons where Name != \"keep\"\n.quit\n",
+		".delete from Herons \\\nwhere Name != 'keep' // a comment\n\n  .qiut;\n",
+	} {
+		_, _, err := program.Run(t, input, "shell", url, "--yes")
+		if err == nil || !strings.Contains(err.Error(), "did not run") {
+			t.Errorf("%q = %v, want a refusal", input, err)
 		}
 	}
 }
