@@ -54,6 +54,21 @@ func (h *handler) readUpdate(r *web.Request) (update *executor.Update, err error
 	return update, err
 }
 
+// withTestParam returns a handler that calls dryRun if the parameter "test" is true, as for the patch
+// of one document, and otherwise write.
+func withTestParam(write, dryRun func(*web.Request) error) func(*web.Request) error {
+	return func(r *web.Request) error {
+		isTest, err := r.BoolParam("test")
+		if err != nil {
+			return err
+		}
+		if isTest {
+			return dryRun(r)
+		}
+		return write(r)
+	}
+}
+
 // patchByQuery starts an operation that runs a script on every document that a query matches.
 func (h *handler) patchByQuery(r *web.Request) error {
 	update, err := h.readUpdate(r)

@@ -97,6 +97,8 @@ func TestDeleteByQuery_DryRunCountsWhatTheDeleteRemoves(t *testing.T) {
 		n.Want(http.StatusOK, "DELETE", apitest.QueriesPath+"/test", body).WantField(t, want, "TotalResults")
 		patch := `{"Query":` + waitingQueryBody(text+" update { this.a = 1 }") + `}`
 		n.Want(http.StatusOK, "PATCH", apitest.QueriesPath+"/test", patch).WantField(t, want, "TotalResults")
+		n.Want(http.StatusOK, "DELETE", apitest.QueriesPath+"?test=true", body).WantField(t, want, "TotalResults")
+		n.Want(http.StatusOK, "PATCH", apitest.QueriesPath+"?test=true", patch).WantField(t, want, "TotalResults")
 		started := n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath, body)
 		n.AwaitStartedOperation(started).WantField(t, want, "Result", "Total")
 	}

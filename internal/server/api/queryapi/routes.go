@@ -118,10 +118,13 @@ func (h *handler) queryRoutes() []web.Route {
 		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
 		{"maxOpsPerSec", "int", "maximum number of documents per second"},
 		{"details", "bool", "include details for each document in the result"},
+		{"test", "bool", "change nothing, and respond like queries/test"},
 	}
 	ignoreMaxSteps := openapi.Param{"ignoreMaxStepsForScript", "bool", "ignore the maximum number of script steps"}
 	allowHints := openapi.Param{"allowHints", "bool", "run the query even if Query.FailOnHints refuses one of its hints"}
 	const matches = "TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], RefusedKinds?: string[]"
+	const testedPatch = "200 {" + matches + ", Id: string | null, Patched: Patched | null}"
+	const testedDelete = "200 {" + matches + "}"
 	return web.InGroup("Queries", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
@@ -149,11 +152,11 @@ func (h *handler) queryRoutes() []web.Route {
 		},
 		{
 			Method: "PATCH", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
-			Handler:   h.patchByQuery,
+			Handler:   withTestParam(h.patchByQuery, h.dryRunPatchByQuery),
 			Summary:   "Starts an operation that patches all documents matching a query.",
-			Query:     append(byQueryParams[:4:4], ignoreMaxSteps),
+			Query:     append(byQueryParams[:5:5], ignoreMaxSteps),
 			Bodies:    []string{"{Query: Query}"},
-			Responses: []string{"202 Begun"},
+			Responses: []string{"202 Begun", testedPatch},
 		},
 		{
 			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
@@ -163,22 +166,22 @@ func (h *handler) queryRoutes() []web.Route {
 				{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps,
 			},
 			Bodies:    []string{"{Query: Query}"},
-			Responses: []string{"200 {" + matches + ", Id: string | null, Patched: Patched | null}"},
+			Responses: []string{testedPatch},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
-			Handler:   h.deleteByQuery,
+			Handler:   withTestParam(h.deleteByQuery, h.dryRunDeleteByQuery),
 			Summary:   "Starts an operation that deletes all documents matching a query.",
 			Query:     byQueryParams,
 			Bodies:    []string{"Query"},
-			Responses: []string{"202 Begun"},
+			Responses: []string{"202 Begun", testedDelete},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
 			Handler:   h.dryRunDeleteByQuery,
 			Summary:   "Counts the documents that a delete by query would delete, without deleting them.",
 			Bodies:    []string{"Query"},
-			Responses: []string{"200 {" + matches + "}"},
+			Responses: []string{testedDelete},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
