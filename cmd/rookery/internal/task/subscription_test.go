@@ -64,8 +64,15 @@ func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 		t.Helper()
 		wantMatch(want, append([]string{"subscription", verb, address, name}, args...)...)
 	}
+	// The owner starts a subscription in the background.
+	awaitStart := func() {
+		for isStopped := true; isStopped; {
+			isStopped = strings.Contains(wantMatch(``, "subscription", "list", address, "-o", "csv"), "not started it yet")
+		}
+	}
 	wantSubscriptionMatch(`^error: `, "delete")
 	wantSubscriptionMatch(`^Subscription "a/b 100% \\u202e🐦" created`, "create", "from Herons", "--retries", "1", "--visibility-timeout", "90s", "--order-by", "Name")
+	awaitStart()
 	wantMatch(`Name +State +Owner +Workers +Lag .*\na/b 100%  🐦 +NoWorker +A +0 +3 `, "subscription", "list", address, "-o", "table")
 	wantSubscriptionMatch(`^error: nothing to change`, "update")
 	wantSubscriptionMatch(`^error: --retry-after must not be negative`, "update", "--retry-after", "-1s")
@@ -75,6 +82,7 @@ func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 	wantSubscriptionMatch(`disabled`, "disable")
 	wantMatch(`,Disabled,`, "subscription", "list", address, "-o", "csv")
 	wantSubscriptionMatch(`enabled`, "enable")
+	awaitStart()
 	wantSubscriptionMatch(`Workers of .* disconnected`, "drop")
 	wantSubscriptionMatch(`^error: .* has no worker "w1"`, "drop", "--worker", "w1")
 
