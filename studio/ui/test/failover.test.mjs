@@ -143,12 +143,14 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
       "B is away",
       (state) => state.leader && state.nodes.B === "away" && !Object.values(state.owners).includes("B"),
     );
+    const events = page.getByRole("list", { name: "Latest events" });
+    const failWithEvents = async (e) => assert.fail(`${e.message}: the events are\n${await events.innerText()}`);
     for (const text of [
       `is the leader in term ${state.term.slice(5)}: node B stopped responding`,
       /Ledger: task Expiration moved from node B to node [AC] \(B is away/,
       "Shop: node B moved to rehab",
     ])
-      await page.getByRole("list", { name: "Latest events" }).getByText(text).first().waitFor();
+      await events.getByText(text).first().waitFor().catch(failWithEvents);
     await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
     await page.reload();
     await page.locator('[data-link="A-B"][data-state="down"]').waitFor({ state: "attached" });
