@@ -134,10 +134,10 @@ func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32) 
 	if n == 0 {
 		return start
 	}
+	nameOrder := p.appendTable(base, n, object, large, start)
 	if large {
-		p.copyNameOrder(d, t)
+		p.copyNameOrder(nameOrder, d, t)
 	}
-	p.appendTable(base, n, object, large, start)
 	p.top = base
 	return tableMark | uint32(len(p.index))
 }

@@ -71,21 +71,20 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 	}
 	object := d[v.start] == '{'
 	large := object && t.n > linearFieldsMax
-	switch {
-	case large:
-		p.copyNameOrder(d, t)
-	case object:
+	if object && !large {
 		copy(p.fingerprints[base:], d[t.names:t.names+t.n])
 	}
-	p.appendTable(base, t.n, object, large, start)
+	nameOrder := p.appendTable(base, t.n, object, large, start)
+	if large {
+		p.copyNameOrder(nameOrder, d, t)
+	}
 	p.top = base
 }
 
-// copyNameOrder sets p.names to the sorted order of the fields in t, the table of a large object.
-func (p *Parser) copyNameOrder(d Doc, t tableLayout) {
+// copyNameOrder writes to dst the sorted order of the fields in t, the table of a large object.
+func (p *Parser) copyNameOrder(dst []byte, d Doc, t tableLayout) {
 	w := d.width()
-	p.names = slices.Grow(p.names[:0], t.n)
 	for i := range t.n {
-		p.names = append(p.names, nameRef{field: int32(d.loadUint(t.names+i*w, w))})
+		putUint(dst[i*p.width:], d.loadUint(t.names+i*w, w), p.width)
 	}
 }

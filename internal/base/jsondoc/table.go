@@ -23,7 +23,12 @@ func (p *Parser) close(i int) error {
 	if base > 0 {
 		start = p.slots[base-1]
 	}
-	p.appendTable(base, n, f.object, large, start)
+	nameOrder := p.appendTable(base, n, f.object, large, start)
+	if large {
+		for i, name := range p.names {
+			putUint(nameOrder[i*p.width:], uint32(name.field), p.width)
+		}
+	}
 	if len(p.index) > IndexBytesMax {
 		return p.indexTooLarge()
 	}
@@ -37,8 +42,8 @@ func (p *Parser) close(i int) error {
 
 // appendTable appends the table for the n entries that begin at slot base. start is the offset of
 // the entry that holds their array or object. If large is set, the object has more than
-// linearFieldsMax fields, and p.names must list them in sorted order.
-func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
+// linearFieldsMax fields, and the caller must write their sorted order to the result.
+func (p *Parser) appendTable(base, n int, object, large bool, start uint32) (nameOrder []byte) {
 	w := p.width
 	end := len(p.index) + n*w + w + countBytes(n)
 	switch {
@@ -57,14 +62,14 @@ func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 	}
 	switch {
 	case large:
-		for _, nm := range p.names {
-			index = appendUint(index, uint32(nm.field), w)
-		}
+		index = index[:len(index)+n*w]
+		nameOrder = index[len(index)-n*w:]
 	case object:
 		index = append(index, p.fingerprints[base:p.top]...)
 	}
 	index = appendUint(index, start, w)
 	p.index = appendCount(index, n)
+	return nameOrder
 }
 
 // countBytes returns the encoded size of the entry count n.
