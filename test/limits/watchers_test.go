@@ -10,14 +10,43 @@ import (
 
 const watcherCount = 5000
 
-// Watchers stay idle, then all receive a change, and then stop reading during many writes.
-func TestWatchers(t *testing.T) {
+func startWatchedNode(t *testing.T) *node {
+	t.Helper()
 	n := newNode(t, *binaryFlag)
 	n.settings = []string{fmt.Sprint("--Http.MaxWebSockets=", watcherCount)}
 	n.start()
 	for _, name := range []string{probeDatabase, "watched"} {
 		n.must(t, "", "PUT /admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
 	}
+	return n
+}
+
+// Idle watchers take memory that no account holds. However much they leave, the largest batches are
+// served or refused.
+func TestWatchers_LeaveLessForBatches(t *testing.T) {
+	// The sizes are the largest that an empty node with 512 MiB accepts.
+	bodyMiB := map[string]int{"batch of deletes": 63, "batch for the cluster": 50}
+	for _, c := range writeCases() {
+		if bodyMiB[c.name] == 0 {
+			continue
+		}
+		c.database = "watched"
+		for count := 0; count <= 4000; count += 1000 {
+			t.Run(fmt.Sprint(c.name, " ", count), func(t *testing.T) {
+				n := startWatchedNode(t)
+				for range count {
+					n.watch(t)
+				}
+				c.mayBeRefused = count > 0
+				n.runRound(t, &c, 1, c.body(bodyMiB[c.name]<<20))
+			})
+		}
+	}
+}
+
+// Watchers stay idle, then all receive a change, and then stop reading during many writes.
+func TestWatchers(t *testing.T) {
+	n := startWatchedNode(t)
 	phase := func(name string, work func()) {
 		o := n.observe(work)
 		t.Logf("%s: %d MiB, slowest probe %v", name, o.peakBytes>>20, o.slowestProbe)

@@ -58,6 +58,19 @@ func (a *Account) awaitHeadroom(ctx context.Context, n int64) bool {
 	return true
 }
 
+// CheckHeadroom returns a *BusyError unless the process can allocate n more bytes for the work of a,
+// which must hold memory. Grow checks only the bytes that it adds, so a caller that grows while a part
+// of its reservation is unused would otherwise count on the same free memory twice.
+func (a *Account) CheckHeadroom(ctx context.Context, n int64) error {
+	if a == nil || n < collectBytesMin || a.awaitHeadroom(ctx, n) {
+		return nil
+	}
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	a.budget.refusals++
+	return a.busyErrorLocked(n)
+}
+
 // growWithHeadroom waits until both the pool and the process have n bytes. Only an empty account keeps
 // trying for the latter, because what a holder has allocated may be the very memory that is missing.
 func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {

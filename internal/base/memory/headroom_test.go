@@ -37,3 +37,22 @@ func TestGrow_RespectsMemoryThatNoAccountHolds(t *testing.T) {
 		}
 	})
 }
+
+func TestCheckHeadroom_CountsUnusedReservation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20})
+		b.SetHeadroom(func(int64) int64 { return 150 << 20 })
+		request := b.Open(memory.Holder{Kind: memory.Request})
+		for range 2 {
+			if err := request.Grow(t.Context(), 100<<20); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := request.CheckHeadroom(t.Context(), 150<<20); err != nil {
+			t.Errorf("CheckHeadroom within the headroom: %v", err)
+		}
+		if err := request.CheckHeadroom(t.Context(), 200<<20); !memory.IsBusy(err) || b.Stats().Refusals != 1 {
+			t.Errorf("got %v and %d refusals, want a BusyError and 1", err, b.Stats().Refusals)
+		}
+	})
+}

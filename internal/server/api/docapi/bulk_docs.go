@@ -18,6 +18,13 @@ type bulkCommand struct {
 	writeResult func(r *web.Response) // nil for deletes and counters; see writeBatchResults
 }
 
+// bulkCommands holds the fields of each bulkCommand in two lists, so that a database.Batch can use the
+// first without a copy.
+type bulkCommands struct {
+	list          []database.Command
+	resultWriters []func(r *web.Response)
+}
+
 // bulkRequest holds the state of one bulk_docs request while its commands are decoded and run.
 type bulkRequest struct {
 	h       *handler
@@ -72,8 +79,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	r.KeepOnly(2 * int64(len(buffers.body))) // the parsed body, and the copies of its documents
-	if err := r.ReserveEstimate(commandsBytes(body)); err != nil {
+	if err := b.reserveCommands(body); err != nil {
 		return err
 	}
 	mode, err := web.StringField(body, "TransactionMode")
@@ -137,7 +143,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 // If the request has a write ID, the response is stored in a receipt and sent from there. For a
 // retry, the commands do not run again, so the collections that they wrote are unknown, and run
 // waits as if they had written to all collections.
-func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
+func (b *bulkRequest) run(commands bulkCommands, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
 	r := b.r
 	idempotency, err := readIdempotency(r, func(stored *web.Response) {
 		_ = writeBatchResults(stored, commands) // Only sending can fail.
@@ -145,14 +151,11 @@ func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasR
 	if err != nil {
 		return err
 	}
-	batch := database.Batch{Reads: readSet, Idempotency: idempotency, Commands: make([]database.Command, len(commands))}
-	for i, c := range commands {
-		batch.Commands[i] = c.cmd
-	}
+	batch := database.Batch{Reads: readSet, Idempotency: idempotency, Commands: commands.list}
 	if err := reserveResults(r, batch.Commands, true); err != nil {
 		return err
 	}
-	if len(commands) > 0 || hasReadSet || idempotency != nil {
+	if len(commands.list) > 0 || hasReadSet || idempotency != nil {
 		if err := b.h.executor.Do(r.HTTP.Context(), r.DB, &batch); err != nil {
 			return err
 		}
@@ -172,13 +175,13 @@ func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasR
 	return writeBatchResults(r.Response, commands)
 }
 
-func writeBatchResults(r *web.Response, commands []bulkCommand) error {
+func writeBatchResults(r *web.Response, commands bulkCommands) error {
 	r.Str(`{"Results":[`)
-	for i, c := range commands {
+	for i, c := range commands.list {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		switch cmd := c.cmd.(type) {
+		switch cmd := c.(type) {
 		case *database.Delete: // A batch can have millions, so they have no closures.
 			writeDeleteResult(r, cmd.ID, cmd.Out.Existed, cmd.Out.ChangeVector)
 		case *database.ChangeCounters:
@@ -186,9 +189,9 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) error {
 				return err
 			}
 		default:
-			c.writeResult(r)
+			commands.resultWriters[i](r)
 		}
-		if len(commands) > keptDocumentsMax {
+		if len(commands.list) > keptDocumentsMax {
 			if err := r.FlushResultsIfFull(); err != nil {
 				return err
 			}
@@ -196,6 +199,15 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) error {
 	}
 	r.Str(`]}`)
 	return nil
+}
+
+// reserveCommands reserves all that decoding the parsed body allocates: the commands, and the copies of
+// their documents. It does so in one call, so that their sum is checked against the free memory.
+func (b *bulkRequest) reserveCommands(body jsondoc.Value) error {
+	bodyBytes := int64(len(b.buffers.body))
+	b.r.KeepOnly(bodyBytes)
+	minBytes, maxBytes := commandsBytes(body)
+	return b.r.ReserveEstimate(bodyBytes+minBytes, bodyBytes+maxBytes)
 }
 
 // commandsBytes estimates the memory of a batch's commands and results, apart from its documents.
@@ -223,18 +235,22 @@ func commandsBytes(body jsondoc.Value) (minBytes, maxBytes int64) {
 }
 
 // decodeCommands decodes the entries of the property Commands.
-func (b *bulkRequest) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
+func (b *bulkRequest) decodeCommands(body jsondoc.Value) (bulkCommands, error) {
 	list, err := web.ArrayField(body, "Commands", "commands")
 	if err != nil {
-		return nil, err
+		return bulkCommands{}, err
 	}
-	commands := make([]bulkCommand, 0, list.Len())
+	commands := bulkCommands{
+		list:          make([]database.Command, 0, list.Len()),
+		resultWriters: make([]func(*web.Response), 0, list.Len()),
+	}
 	for item := range list.Items() {
 		c, err := b.decodeCommand(item)
 		if err != nil {
-			return nil, fmt.Errorf("entry %d of Commands: %w", len(commands), err)
+			return bulkCommands{}, fmt.Errorf("entry %d of Commands: %w", len(commands.list), err)
 		}
-		commands = append(commands, c)
+		commands.list = append(commands.list, c.cmd)
+		commands.resultWriters = append(commands.resultWriters, c.writeResult)
 	}
 	return commands, nil
 }

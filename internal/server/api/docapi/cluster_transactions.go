@@ -70,6 +70,11 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	if err := r.ReserveEstimate(int64(copies)*size-size*3/4, int64(copies)*size*9/4); err != nil {
 		return err
 	}
+	// While the log is written and applied, the buffers of storage briefly hold further copies. They
+	// belong to no request, but the process must have room for them.
+	if err := r.CheckHeadroom(int64(copies)*size + size*5/4); err != nil {
+		return err
+	}
 	if err := batch.decode(body); err != nil {
 		return err
 	}

@@ -55,6 +55,11 @@ func (r *Request) ReserveEstimate(minBytes, maxBytes int64) error {
 	return r.reserve(minBytes, maxBytes-minBytes)
 }
 
+// CheckHeadroom refuses the request unless the process can allocate n more bytes. It reserves nothing.
+func (r *Request) CheckHeadroom(n int64) error {
+	return r.openMemory().work.CheckHeadroom(r.HTTP.Context(), n)
+}
+
 // TryReserve is like Reserve, but never waits. It reports whether there was room.
 func (r *Request) TryReserve(n int64) bool {
 	m := r.openMemory()
@@ -71,8 +76,14 @@ func (r *Request) reserve(n, expectedBytes int64) error {
 	m := r.openMemory()
 	used := m.usedBytes + n
 	if total := max(used, min(used+expectedBytes, m.work.EstimateMax())); total > m.reservation.Bytes() {
+		growth := total - m.reservation.Bytes()
 		if err := m.reservation.Resize(r.HTTP.Context(), total); err != nil {
 			return err
+		}
+		if n > growth {
+			if err := r.CheckHeadroom(n); err != nil {
+				return err
+			}
 		}
 	}
 	m.usedBytes = used
