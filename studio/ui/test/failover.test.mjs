@@ -8,8 +8,11 @@ import { startCluster, until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
 import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
-// These settings make the cluster react to a lost node within seconds.
-const SHORT_TIMEOUT_ARGS = [
+// These settings make the cluster react to a lost node within seconds. The election timeout is longer
+// than the default, so that leadership moves only when the test moves it: with the default, a leader
+// hands over as soon as a busy disk takes about a second for a sync.
+const TIMEOUT_ARGS = [
+  "--Cluster.ElectionTimeoutInMs=1500",
   "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
   "--Cluster.TimeBeforeMovingToRehabInSec=2",
   "--Cluster.TimeBeforeAddingReplicaInSec=2",
@@ -52,7 +55,7 @@ const cells = (page, ...columns) =>
 
 test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {
   const studio = await Studio.openBrowserOnly(t);
-  const [a, b, c] = await startCluster(t, SHORT_TIMEOUT_ARGS);
+  const [a, b, c] = await startCluster(t, TIMEOUT_ARGS);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
   studio.url = a.url;
   const status = () => studio.call("GET", "/admin/cluster/status");
