@@ -11,6 +11,8 @@ const GROWTH_MAX = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 }
 // received this many events. The view divides its limit (HISTORY_MAX in recording.ts) among the six
 // storage environments of Northwind, and this number is well above the share of one.
 const EVENTS_TO_FILL = 50_000;
+// This many queries fill the list of ended queries (ENDED_MAX in RunningQueries.svelte).
+const QUERIES_PER_ROUND = 20;
 
 // Each view, and how many times each message of its feeds is repeated.
 const VIEWS = {
@@ -58,24 +60,29 @@ test("views that are left open under load do not grow", async (t) => {
   }
   const [io, , , queries] = Object.values(pages);
 
-  // generateLoad writes and queries for SECONDS. It overwrites the same documents each time and
-  // waits until no query is running, so the views have no reason to show more afterward than
-  // before.
+  // generateLoad writes and queries for SECONDS. Each round overwrites the same documents, and
+  // cancels its queries only when the view shows them all. Afterward, no query is running and the
+  // list of ended queries is full, so the views have no reason to show more than after the last call.
   async function generateLoad() {
-    const slow = { Query: "from Orders where Freight > 1", WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: "00:00:01.3" };
+    const slow = { Query: "from Orders where Freight > 1", WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: "00:03:00" };
     const end = Date.now() + SECONDS * 1000;
     for (let round = 0; Date.now() < end; round++) {
-      const pendingQueries = Array.from({ length: 20 }, () =>
-        fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify(slow) }),
+      const controller = new AbortController();
+      const request = { method: "POST", body: JSON.stringify(slow), signal: controller.signal };
+      const queriesEnded = Promise.allSettled(
+        Array.from({ length: QUERIES_PER_ROUND }, () => fetch(`${studio.url}/databases/Northwind/queries`, request)),
       );
       for (let i = 0; i < 50; i++) {
         const note = { Round: round, "@metadata": { "@collection": "Notes" } };
         await studio.call("PUT", `/databases/Northwind/docs?id=notes/${i}`, note);
         await studio.call("PUT", `/databases/Load/docs?id=notes/${i}`, note);
       }
-      await Promise.all(pendingQueries);
+      const killButtons = queries.getByRole("button", { name: "Kill" });
+      await killButtons.nth(QUERIES_PER_ROUND - 1).waitFor();
+      controller.abort();
+      await queriesEnded;
+      await queries.getByText("No running queries").waitFor();
     }
-    await queries.getByText("No running queries").waitFor();
   }
   const measureAll = async () =>
     Object.fromEntries(await Promise.all(Object.entries(pages).map(async ([view, page]) => [view, await measureRetained(page)])));
