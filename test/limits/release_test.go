@@ -31,6 +31,10 @@ func TestRefusals(t *testing.T) {
 				body = c.body(len(body) * 9 / 8)
 				got = base.sendOnce(t, c, body)
 			}
+			if got.status == 0 {
+				// The release may still be alive and out of memory, and would then fail the next cases.
+				base.process.Kill()
+			}
 		})
 		base.restartIfDead()
 		if current.restartIfDead() != "" {
