@@ -5,9 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -53,7 +56,10 @@ func (g *generator) addConflict() action {
 			g.lastRemote.text = g.documentText(collection)
 		}
 	}
-	remote := g.lastRemote
+	return g.lastRemote.action()
+}
+
+func (remote remoteWrite) action() action {
 	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
 		ID: remote.id, Collection: collectionForID(remote.id),
 		ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
@@ -99,8 +105,9 @@ func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 }
 
 // resolveConflict ends the conflict of a document, if it has one. Every put and delete calls it
-// first. The conflicting versions become revisions, unless noConflictRevisions is set. The local
-// version becomes the document again, so that the caller's write inherits its extensions.
+// first. The conflicting versions other than deletes become revisions, unless noConflictRevisions is
+// set. The local version becomes the document again, so that the caller's write inherits its
+// extensions.
 func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 	c := m.conflicts[key]
 	if c == nil {
@@ -108,11 +115,12 @@ func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 	}
 	delete(m.conflicts, key)
 	m.documents[key] = c.document
+	c.document.before = nil // An earlier action may have begun a write that changed nothing.
 	if m.noConflictRevisions {
 		return true
 	}
-	c.document.hasRevisions = true
 	for _, v := range c.versions {
+		c.document.hasRevisions = c.document.hasRevisions || v.text != ""
 		known := slices.ContainsFunc(m.revisions[key], func(r modelRevision) bool { return r.version == v.version })
 		if v.text == "" || known {
 			continue
@@ -178,4 +186,60 @@ func (dump *dumper) conflicts() error {
 		}
 	}
 	return nil
+}
+
+// Random histories rarely resolve a conflict of a deleted document, so this test tries every way to
+// do that. A conflict of deletes has no version to save, and so starts no history.
+func TestDatabase_ResolvesConflictOfDeletedDocument(t *testing.T) {
+	const id, text = "orders/1", `{"@metadata":{"@collection":"Orders"}}`
+	for choices := range 1 << 5 {
+		isChosen := func(bit int) bool { return choices>>bit&1 != 0 }
+		hadPolicy, hasPolicy, noConflictRevisions := isChosen(0), isChosen(1), isChosen(2)
+		remoteDeletes, resolverDeletes := isChosen(3), isChosen(4)
+		name := fmt.Sprintf("hadPolicy=%v,hasPolicy=%v,noConflictRevisions=%v,remoteDeletes=%v,resolverDeletes=%v",
+			hadPolicy, hasPolicy, noConflictRevisions, remoteDeletes, resolverDeletes)
+		t.Run(name, func(t *testing.T) {
+			h := &harness{t: t, gen: newGenerator(nil), model: newDBModel(), options: modelOptions(memfs.New(memfs.WithoutCrashTracking()))}
+			h.model.noConflictRevisions = noConflictRevisions
+			h.open()
+			defer func() { h.must("close", h.db.Close()) }()
+			enableRevisions := func(isEnabled bool) {
+				h.model.defaultRevisionPolicy = nil
+				if isEnabled {
+					h.model.defaultRevisionPolicy = &docpolicy.Revisions{}
+				}
+				h.applyPolicies()
+			}
+			write := func(deletes bool) {
+				a := action{description: "put", cmd: putCommand(id, text, docstore.Any()), apply: func(m *dbModel) error {
+					m.put(id, "Orders", text, false)
+					return nil
+				}}
+				if deletes {
+					a = action{description: "delete", cmd: &database.Delete{ID: id}, apply: func(m *dbModel) error {
+						m.delete(id)
+						return nil
+					}}
+				}
+				h.runAlone(a)
+				h.check()
+			}
+
+			enableRevisions(hadPolicy)
+			write(false)
+			write(true)
+			enableRevisions(hasPolicy)
+			remote := remoteWrite{number: 1, id: id, replica: "B"}
+			if !remoteDeletes {
+				remote.text = text
+			}
+			h.runAlone(remote.action())
+			write(resolverDeletes)
+
+			want := hadPolicy || hasPolicy || !remoteDeletes && !noConflictRevisions
+			if got := len(h.model.revisions[id]) > 0; got != want {
+				t.Errorf("the document has revisions: %v, want %v", got, want)
+			}
+		})
+	}
 }

@@ -172,7 +172,9 @@ func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 		d.hasRevisions = len(m.revisions[key]) > 0
 		m.documents[key] = d
 		delete(m.tombstones, key)
-	} else if !resolved {
+	} else if resolved {
+		d.hasRevisions = d.hasRevisions || len(m.revisions[key]) > 0
+	} else {
 		d.beginWrite()
 		if saveBefore && !m.isCurrentSaved(key) {
 			m.addRevision(key)
