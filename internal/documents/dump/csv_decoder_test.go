@@ -2,7 +2,9 @@ package dump_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -203,6 +205,33 @@ func TestTable_DetectsEncodingAndLayout(t *testing.T) {
 	wantTable(t, "a\n\xb3\n", options{Encoding: "iso-8859-2"}, `{"a":"ł"}`, "")
 	wantTable(t, "a\n\x81\n", options{Encoding: "cp1252"}, "{\"a\":\"\ufffd\"}", "were replaced")
 	wantTable(t, encodeUTF16("\ufeff{\"a\":\"é\"}\r\n", false), options{}, `{"a":"é"}`, "")
+}
+
+// A last line with a delimiter is a row, even if the delimiter is white space and the first cell
+// looks like a footer.
+func TestTable_DistinguishesFooterFromLastRow(t *testing.T) {
+	for _, delimiter := range []string{",", "\t", " "} {
+		for _, footer := range []string{`\.`, "```", "\x1a", "(1 row)", "(3 rows affected)"} {
+			t.Run(fmt.Sprintf("%q,%q", delimiter, footer), func(t *testing.T) {
+				opts := options{Delimiter: delimiter[0], Origin: dump.PlainJSON}
+				rows := "a" + delimiter + "b\nx" + delimiter + "1\n"
+				for _, end := range []string{"", "\n", "\r\n", "\n\t\n"} {
+					wantTable(t, rows+footer+end, opts, `{"a":"x","b":1}`, "")
+				}
+				if delimiter != " " {
+					wantTable(t, rows+footer+" \n", opts, `{"a":"x","b":1}`, "")
+				}
+				if strings.Contains(footer, delimiter) {
+					return // as a cell, it would have quotes
+				}
+				text, err := json.Marshal(footer)
+				check(t, err)
+				for _, end := range []string{"", "\n", "\r\n", "\n\t\n"} {
+					wantTable(t, rows+footer+delimiter+end, opts, `{"a":"x","b":1} {"a":`+string(text)+`}`, "")
+				}
+			})
+		}
+	}
 }
 
 func TestTable_MapsHeadersToFields(t *testing.T) {

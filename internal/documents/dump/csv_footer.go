@@ -13,15 +13,20 @@ import (
 
 // footerPattern matches the trailing lines that programs add: the row count of psql and sqlcmd,
 // such as "(3 rows)", the end markers of PostgreSQL's COPY (\.) and of DOS (Ctrl-Z), and a Markdown
-// code fence.
-var footerPattern = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
+// code fence. Its group is the white space that follows on the same line.
+var footerPattern = regexp.MustCompile("^(?:\\(\\d+ rows?(?: affected)?\\)|\\\\\\.|\x1a|```)([^\\S\r\n]*)\\s*$")
 
 const footerBytesMax = 64
 
 // isFooter reports whether rest, the remainder of the file, is a footer. In a file with one column
-// it could be a row, so such files have no footer.
+// it could be a row, so such files have no footer. If a delimiter follows, such as a tab, the line is
+// a row whose other cells are empty.
 func (d *csvDecoder) isFooter(rest []byte) bool {
-	return d.layout.width > 1 && len(rest) <= footerBytesMax && footerPattern.Match(rest)
+	if d.layout.width <= 1 || len(rest) > footerBytesMax {
+		return false
+	}
+	match := footerPattern.FindSubmatch(rest)
+	return match != nil && bytes.IndexByte(match[1], d.delimiter) < 0
 }
 
 // atFooter reports whether the window is at a footer.
