@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func newReplicasThatKeepConflicts(t *testing.T) []*replica {
+func newReplicasThatKeepConflicts(t cleanupTB) []*replica {
 	t.Helper()
 	replicas := newReplicas(t)
 	for _, r := range replicas {
@@ -75,7 +75,7 @@ func TestClusterTx_DoesNotOverwriteALaterConflictingVersion(t *testing.T) {
 // replication. The result is the same everywhere, and never comes from a superseded transaction.
 func TestClusterTx_ReplicasConvergeWithKeptConflicts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicasThatKeepConflicts(t)
+		replicas := newReplicasThatKeepConflicts(rt)
 		const transactions = 3
 		applied := map[*replica]int64{}
 		applyNext := func(r *replica) {

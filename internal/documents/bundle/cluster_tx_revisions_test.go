@@ -244,7 +244,7 @@ func TestCollectionChange_ReplicaUsesThePolicyOfTheNewCollection(t *testing.T) {
 // The lagging replica's document, and then its tombstone, stay in the former collection.
 func TestCollectionChange_LaggingReplicaKeepsTheHistoryOfADeletedDocument(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		configureCollections(replicas, map[string]docpolicy.Revisions{"old": {Keep: new(int64(1))}, "new": {}})
 		writer, lagging := replicas[0], replicas[2]
 		writer.putInCollection(rt, "a", "Old", 1)

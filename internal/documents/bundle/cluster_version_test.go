@@ -134,7 +134,7 @@ func TestClusterVersion_LateDeleteKeepsCountersOfTheNextDocument(t *testing.T) {
 // the log and each other's rows.
 func TestClusterVersion_ReplicasConverge(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		useNewestFormat(replicas)
 		configureCollections(replicas, map[string]docpolicy.Revisions{
 			"kept": {}, "purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))},

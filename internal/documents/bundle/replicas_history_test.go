@@ -54,7 +54,7 @@ func (r *replica) checkPutsKeepOrder(t rapid.TB, id string) {
 // Ordinary writes do not reorder the history.
 func TestReplicas_KeepHistoriesInCausalOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		enableRevisions(replicas)
 		n := 0
 		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }

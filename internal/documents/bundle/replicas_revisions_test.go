@@ -84,7 +84,7 @@ func (r *replica) putInCollection(t rapid.TB, id, collection string, n int) {
 func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	collectionByID := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		enableRevisions(replicas)
 		if rapid.Bool().Draw(rt, "newest format") {
 			useNewestFormat(replicas)

@@ -84,7 +84,7 @@ func drawSeriesChange(t *rapid.T, id string) bundle.SeriesChange {
 func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
@@ -168,7 +168,7 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 	tiertest.Medium(t)
 	const id = "users/1"
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		for _, r := range replicas {
 			r.put(rt, id)
 		}

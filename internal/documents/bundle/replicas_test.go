@@ -26,25 +26,31 @@ type replica struct {
 	grouped bool
 }
 
-// newReplicas returns three replicas. The first shares its node tag with the second and its
-// database ID with the third, so only the pair identifies a replica. They use one clock, which
-// advances by a second on each reading.
-func newReplicas(t testing.TB) []*replica {
+// cleanupTB is a *testing.T or a *rapid.T. A property passes the latter, so that its replicas are
+// closed after each history, and not only at the end of the test.
+type cleanupTB interface {
+	rapid.TB
+	Cleanup(func())
+}
+
+// newReplicas returns three replicas. Each has its own database ID, as real replicas do, and the
+// first two share a node tag. They use one clock, which advances by a second on each reading.
+func newReplicas(t cleanupTB) []*replica {
 	t.Helper()
 	now := time.Unix(1e9, 0)
 	clock := func() time.Time { now = now.Add(time.Second); return now }
 	return []*replica{
 		newReplicaWithClock(t, "A", "0123456789012345678901", clock), newReplicaWithClock(t, "A", "x123456789012345678901", clock),
-		newReplicaWithClock(t, "B", "0123456789012345678901", clock),
+		newReplicaWithClock(t, "B", "y123456789012345678901", clock),
 	}
 }
 
-func newReplica(t testing.TB, tag, id string) *replica {
+func newReplica(t cleanupTB, tag, id string) *replica {
 	t.Helper()
 	return newReplicaWithClock(t, tag, id, func() time.Time { return time.Unix(1e9, 0) })
 }
 
-func newReplicaWithClock(t testing.TB, tag, id string, now func() time.Time) *replica {
+func newReplicaWithClock(t cleanupTB, tag, id string, now func() time.Time) *replica {
 	t.Helper()
 	env, err := storage.Open(storage.Options{
 		FS: memfs.New(memfs.WithoutCrashTracking()), Dir: "db", ManualFlush: true, Rand: rand.New(rand.NewPCG(1, 2)),
@@ -220,7 +226,7 @@ func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 func TestReplicas_AgreeOnCounters(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newReplicas(t)
+		replicas := newReplicas(rt)
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}

@@ -19,7 +19,7 @@ import (
 const sensorID = "sensors/1"
 
 // newSensorGroup returns three replicas that have the document sensorID.
-func newSensorGroup(t *testing.T) []*replica {
+func newSensorGroup(t cleanupTB) []*replica {
 	t.Helper()
 	replicas := newReplicas(t)
 	for _, r := range replicas {
@@ -99,7 +99,7 @@ func TestSeriesPolicies_ReplicasConverge(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas := newSensorGroup(t)
+		replicas := newSensorGroup(rt)
 		var inFlight []encodedItem
 		drawReplica := func(t *rapid.T) *replica { return replicas[rapid.IntRange(0, 2).Draw(t, "replica")] }
 		rt.Repeat(map[string]func(*rapid.T){
@@ -122,7 +122,7 @@ func TestSeriesPolicies_ReplicasEqualSoleReplica(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		replicas, sole := newSensorGroup(t), newReplica(t, "A", "0123456789012345678901")
+		replicas, sole := newSensorGroup(rt), newReplica(rt, "A", "0123456789012345678901")
 		sole.store.Configure(func(cfg *docpolicy.Config) { cfg.ReplicatesRetention = true })
 		sole.put(rt, sensorID)
 		run := drawPolicyRun(rt)
