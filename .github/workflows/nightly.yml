@@ -43,6 +43,7 @@ jobs:
           - oracles
           - etl
           - whole
+          - sim
           - race
           - studio
           - variants

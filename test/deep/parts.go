@@ -212,6 +212,13 @@ var parts = []part{
 		duration:    10 * time.Minute,
 	},
 	{
+		name:        "sim",
+		description: "each model test passes 1,000 random histories",
+		packages:    []string{"./internal/...", "./client/...", "./test/model"},
+		targets:     []string{"sim"},
+		duration:    15 * time.Minute,
+	},
+	{
 		name:        "race",
 		description: "no data races in any package",
 		packages:    []string{"./internal/...", "./client/...", "."},
