@@ -188,8 +188,9 @@ func (dump *dumper) conflicts() error {
 	return nil
 }
 
-// Random histories rarely resolve a conflict of a deleted document, so this test tries every way to
-// do that. A conflict of deletes has no version to save, and so starts no history.
+// Random histories rarely resolve a conflict of a deleted document, so this test does that with a
+// put and with a delete, with and without revisions. A conflict of deletes has no version to save,
+// and so starts no history.
 func TestDatabase_ResolvesConflictOfDeletedDocument(t *testing.T) {
 	const id, text = "orders/1", `{"@metadata":{"@collection":"Orders"}}`
 	for choices := range 1 << 5 {

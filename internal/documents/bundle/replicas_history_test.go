@@ -222,6 +222,57 @@ func TestReplicas_ImportRemovedRevisionsAtTheirFormerPosition(t *testing.T) {
 	}
 }
 
+// A revision that is removed and saved again has an alias. No write may save that version once more,
+// even if a concurrent revision has become the newest one.
+func TestReplicas_SaveRemovedRevisionAgainOnlyOnce(t *testing.T) {
+	save := func(t *testing.T, r *replica) {
+		t.Helper()
+		r.update(t, func(tx *storage.WriteTx) error { _, _, err := r.store.SaveRevision(tx, "a"); return err })
+	}
+	for _, test := range []struct {
+		name  string
+		write func(*testing.T, *replica)
+		want  []int64
+	}{
+		{"save", save, []int64{1, 2}},
+		{"put", func(t *testing.T, r *replica) {
+			t.Helper()
+			r.putInCollection(t, "a", "Kept", 3)
+		}, []int64{1, 2, 3}},
+		{"cluster-wide put", func(t *testing.T, r *replica) {
+			t.Helper()
+			var log clusterLog
+			log.propose(t, r, "Kept", 3)
+			log.catchUp(t, r)
+		}, []int64{1, 2, 3}},
+	} {
+		for rounds := 1; rounds <= 2; rounds++ {
+			t.Run(fmt.Sprintf("%s,rounds=%d", test.name, rounds), func(t *testing.T) {
+				replicas := newReplicas(t)
+				enableRevisions(replicas)
+				useNewestFormat(replicas)
+				r, other := replicas[0], replicas[2]
+				r.putInCollection(t, "a", "Kept", 1)
+				for range rounds {
+					r.removeRevisions(t, "a", 1)
+					save(t, r)
+				}
+				other.putInCollection(t, "a", "Kept", 2)
+				for _, item := range other.feed(t, 0) {
+					if bundle.Kind(item[0]) == bundle.Revisions {
+						r.apply(t, item)
+					}
+				}
+				test.write(t, r)
+				r.wantVersions(t, "a", test.want...)
+				r.removeRevisions(t, "a", 1)
+				r.wantVersions(t, "a", test.want[1:]...)
+				r.check(t)
+			})
+		}
+	}
+}
+
 // All aliases of a vector with the etag 0 are equal, so the search for an unused one must give up.
 func TestRestoreRevision_ImportsRemovedRevisionWithoutWrites(t *testing.T) {
 	replicas := newReplicas(t)
@@ -235,6 +286,30 @@ func TestRestoreRevision_ImportsRemovedRevisionWithoutWrites(t *testing.T) {
 		r.wantVersions(t, "b", 1)
 		r.removeRevisions(t, "b", 1)
 	}
+}
+
+// The newest revision is a delete, but the document still has a version that is not deleted.
+func TestBin_OmitsDocumentInConflict(t *testing.T) {
+	replicas := newReplicasThatKeepConflicts(t)
+	enableRevisions(replicas)
+	writer, deleter := replicas[0], replicas[2]
+	wantInBin := func(want ...string) {
+		t.Helper()
+		if got := deleter.deletedIDs(t); !slices.Equal(got, want) {
+			t.Errorf("the bin has %q, want %q", got, want)
+		}
+	}
+	writer.putInCollection(t, "a", "Kept", 1)
+	deleter.putInCollection(t, "a", "Kept", 2)
+	deleter.delete(t, "a")
+	wantInBin("a")
+	deleter.apply(t, writer.feed(t, 0)...)
+	if got := deleter.describeDocument(t); got != "in conflict" {
+		t.Fatalf("document = %q, want a conflict", got)
+	}
+	wantInBin()
+	deleter.delete(t, "a")
+	wantInBin("a")
 }
 
 // BenchmarkPurgeOnDelete measures a delete that removes a long history, together with its

@@ -142,7 +142,11 @@ func (s *Store) hasVersion(tx storage.Tx, prefix, vector []byte, types Types) (b
 	if _, found, err := s.Find(tx, prefix, vector, types); found || err != nil {
 		return found, err
 	}
-	// An alias has the same etags. Computing aliases is slow, so this test comes first.
+	if found, err := s.hasAliasOfRemoved(tx, prefix, vector, types); found || err != nil {
+		return found, err
+	}
+	// The records may have been purged, or not have arrived yet. An alias has the same etags, and
+	// computing aliases is slow, so this test comes first.
 	sum := parseVector(vector).Version().Sum()
 	newest, found, err := first(s.ordered(tx, prefix, newestFirst))
 	if !found || !types.match(&newest.Row) || vectorOf(&newest.Row).Version().Sum() != sum {
@@ -151,6 +155,21 @@ func (s *Store) hasVersion(tx storage.Tx, prefix, vector []byte, types Types) (b
 	for alias := range withAliases(vector) {
 		if changevector.HaveSameWrites(alias, newest.Field(docrow.FieldVector)) {
 			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// hasAliasOfRemoved reports whether a revision is stored under an alias that RestorableVector could
+// return. Storing the version again would give two revisions the same change vector.
+func (s *Store) hasAliasOfRemoved(tx storage.Tx, prefix, vector []byte, types Types) (bool, error) {
+	for removed := range withAliases(vector) {
+		// With the earliest time and key, every record that includes the writes covers the revision.
+		if records, err := s.coveringRecords(tx, prefix, &Revision{Vector: removed}); len(records) == 0 || err != nil {
+			return false, err
+		}
+		if _, found, err := s.Find(tx, prefix, aliasOf(removed), types); found || err != nil {
+			return found, err
 		}
 	}
 	return false, nil

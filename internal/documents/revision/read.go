@@ -157,10 +157,14 @@ func (s *Store) Bin(tx storage.Tx, etag int64) iter.Seq2[docrow.Document, error]
 	})
 }
 
-// loadFinalDelete returns a delete revision, if its document does not exist and has no newer revision.
+// loadFinalDelete returns a delete revision, if its document does not exist, is not in conflict, and
+// has no newer revision.
 func (s *Store) loadFinalDelete(tx storage.Tx, prefix, etag []byte) (table.Row, bool, error) {
 	head, found, err := s.documents.HeadRow(tx, lowerID(prefix))
 	if err != nil || found && head.Kind() == docrow.DocumentKind {
+		return table.Row{}, false, err
+	}
+	if isInConflict, err := s.documents.IsInConflict(tx, lowerID(prefix)); isInConflict || err != nil {
 		return table.Row{}, false, err
 	}
 	newest, found, err := first(s.ordered(tx, prefix, newestFirst))
