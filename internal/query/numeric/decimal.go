@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"math/bits"
 	"strconv"
+	"strings"
 )
 
 // Decimal is an exact decimal number, digits × 10^exponent. Exact arithmetic means that a sum does
@@ -238,4 +239,34 @@ func appendDigits(dst, digits []byte, exponent int) []byte {
 		dst = append(append(dst, '.'), digits[1:]...)
 	}
 	return strconv.AppendInt(append(dst, 'e'), int64(point-1), 10)
+}
+
+// IsRoundedInText reports whether Parse returns another number than d for the output of Append.
+func (d Decimal) IsRoundedInText() bool {
+	if d.wide == nil && max(d.exponent, -d.exponent) <= safeExponent {
+		return false
+	}
+	var buf [TextBytes]byte
+	return Parse(d.Append(buf[:0])).Compare(d) != 0
+}
+
+// AppendExact appends all digits of d, the letter e and the exponent. Unlike Append, it never rounds.
+func (d Decimal) AppendExact(dst []byte) []byte {
+	text := d.bigDigits().Append(dst, 10)
+	exponent := int64(d.exponent)
+	for len(text) > len(dst)+1 && text[len(text)-1] == '0' {
+		text, exponent = text[:len(text)-1], exponent+1
+	}
+	return strconv.AppendInt(append(text, 'e'), exponent, 10)
+}
+
+// ParseExact parses the output of AppendExact.
+func ParseExact(text string) (_ Decimal, ok bool) {
+	digitsText, exponentText, _ := strings.Cut(text, "e")
+	digits, ok := new(big.Int).SetString(digitsText, 10)
+	exponent, err := strconv.ParseInt(exponentText, 10, 16)
+	if !ok || err != nil {
+		return Decimal{}, false
+	}
+	return fromBig(digits, int32(exponent)), true
 }

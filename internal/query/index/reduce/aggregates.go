@@ -2,6 +2,7 @@ package reduce
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -21,9 +22,15 @@ type Aggregate struct {
 	Name, Path string
 }
 
-// averagesName names the last field of a row or result that has averages. It is an array with the
-// sum and the count of each average, from which partial results can be combined exactly.
-const averagesName = "@averages"
+// These fields follow the aggregates of a row or result, so that partial results can be combined
+// exactly. Each is left out unless it is needed.
+const (
+	// averagesName names an array with the sum and the count of each average.
+	averagesName = "@averages"
+	// exactName names an array with an item for each aggregate: its number as a string if a JSON number
+	// would be rounded, and otherwise null. The number of an average is its sum.
+	exactName = "@exact"
+)
 
 // AggregatesWriter maintains Aggregates over documents. A minimum or maximum cannot be undone by
 // subtraction, so it stores rows, as a RowWriter with a built-in map and reduce function.
@@ -73,7 +80,7 @@ func (w *AggregatesWriter) emitRow(key []byte) error {
 }
 
 // aggregatesFunction is the Function for Aggregates. Its rows and results have the same fields, in
-// this order: the keys, the count, the aggregates, and averagesName.
+// this order: the keys, the count, the aggregates, averagesName and exactName.
 type aggregatesFunction struct {
 	def          Aggregates
 	accumulators []Accumulator // parallel to def.Fields
@@ -112,16 +119,32 @@ func (f *aggregatesFunction) Reduce(_ context.Context, dst []byte, rows []jsondo
 // accumulate adds the aggregates of a row or a partial result.
 func (f *aggregatesFunction) accumulate(row jsondoc.Value) {
 	averages, _ := row.Field(averagesName)
+	// A key can be named exactName too, but is never the last field.
+	lastName, exact := row.Entry(row.Len() - 1)
+	hasExact := exact.Len() == len(f.accumulators) && string(lastName.Bytes(nil)) == exactName
 	next := 0
 	for i := range f.accumulators {
 		a := &f.accumulators[i]
-		if a.Op != OpAvg {
-			a.Add(row.At(len(f.def.Keys) + 1 + i))
-			continue
+		var number numeric.Decimal
+		isExact := hasExact && exact.At(i).Kind() == jsondoc.String
+		if isExact {
+			number, isExact = numeric.ParseExact(string(exact.At(i).Bytes(nil)))
 		}
-		count, _ := averages.At(next + 1).Int64()
-		a.AddPartialSum(numeric.Parse(averages.At(next).Raw()), count)
-		next += 2
+		switch {
+		case a.Op == OpAvg:
+			if !isExact {
+				number = numeric.Parse(averages.At(next).Raw())
+			}
+			count, _ := averages.At(next + 1).Int64()
+			a.AddPartialSum(number, count)
+			next += 2
+		case !isExact:
+			a.Add(row.At(len(f.def.Keys) + 1 + i))
+		case a.Op == OpSum:
+			a.AddPartialSum(number, 1)
+		default:
+			a.offerNumber(number, nil)
+		}
 	}
 }
 
@@ -137,7 +160,7 @@ func (f *aggregatesFunction) appendResult(dst, key []byte, count int64) (result 
 	for i, field := range f.def.Fields {
 		text = f.accumulators[i].AppendJSON(appendFieldName(text, field.Name))
 	}
-	f.text = append(f.appendAverages(text), '}')
+	f.text = append(f.appendExact(f.appendAverages(text)), '}')
 	return f.parser.Append(dst, f.text)
 }
 
@@ -158,6 +181,24 @@ func (f *aggregatesFunction) appendAverages(text []byte) []byte {
 	if len(text) > start {
 		text[len(text)-1] = ']'
 	}
+	return text
+}
+
+// appendExact appends the field exactName if the text of any number is rounded.
+func (f *aggregatesFunction) appendExact(text []byte) []byte {
+	isRounded := func(a Accumulator) bool { return !a.isString && a.number.IsRoundedInText() }
+	if !slices.ContainsFunc(f.accumulators, isRounded) {
+		return text
+	}
+	text = append(appendFieldName(text, exactName), '[')
+	for _, a := range f.accumulators {
+		if isRounded(a) {
+			text = append(a.number.AppendExact(append(text, '"')), `",`...)
+		} else {
+			text = append(text, "null,"...)
+		}
+	}
+	text[len(text)-1] = ']'
 	return text
 }
 

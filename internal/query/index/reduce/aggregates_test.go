@@ -85,3 +85,47 @@ func TestAggregates_MatchModel(t *testing.T) {
 		}
 	})
 }
+
+// The text of a number has at most 40 digits and the range of a float64, but a partial result must
+// not be rounded. Each document is repeated, so that the group is reduced in steps.
+func TestAggregates_CombinePartialResultsExactly(t *testing.T) {
+	const long = "1.234567890123456789012345678901234567891e-6"
+	def := reduce.Aggregates{Keys: []reduce.Key{{Name: "K", Path: "K"}}, CountField: "Count", Fields: []reduce.Aggregate{
+		{Op: reduce.OpSum, Name: "Sum", Path: "N"},
+		{Op: reduce.OpAvg, Name: "Avg", Path: "N"},
+		{Op: reduce.OpMin, Name: "Min", Path: "M"},
+	}}
+	for _, test := range []struct{ first, second, want string }{
+		{`{"N":[12,1,1.5e300]}`, `{"N":-1.5e300}`, `"Sum":2600,"Avg":3.25,"Min":null,"@averages":[2600,800]`},
+		{`{"N":[1e308,1e308,5]}`, `{"N":[-1e308,-1e308]}`, `"Sum":1000,"Avg":1,"Min":null,"@averages":[1000,1000]`},
+		{`{"N":[1e20,1e-30]}`, `{"N":[-1e20,0]}`, `"Sum":2e-28,"Avg":2.5e-31,"Min":null,"@averages":[2e-28,800]`},
+		{
+			`{"M":` + long + `}`, `{"M":1}`,
+			`"Sum":0,"Avg":null,"Min":0.000001234567890123456789012345678901234567891,"@averages":[0,0],` +
+				`"@exact":[null,null,"1234567890123456789012345678901234567891e-45"]`,
+		},
+	} {
+		env, w, tracker := storagetest.NewEnv(t), reduce.NewAggregatesWriter(def), resultTracker{}
+		for id := range 400 {
+			_, err := w.PutDocument(t.Context(), strconv.Itoa(id), parse(t, []string{test.first, test.second}[id/200]), jsondoc.Value{})
+			must(t, err)
+		}
+		tracker.flush(t, env, w)
+		tracker.check(t, env, []string{`{"K":null,"Count":400,` + test.want + `}`})
+		env.MustClose(t)
+	}
+}
+
+func TestAggregates_AllowAKeyNamedLikeTheExactNumbers(t *testing.T) {
+	def := reduce.Aggregates{
+		Keys: []reduce.Key{{Name: "@exact", Path: "K"}}, CountField: "Count", Fields: []reduce.Aggregate{{Op: reduce.OpMin, Name: "Min", Path: "N"}},
+	}
+	env, w, tracker := storagetest.NewEnv(t), reduce.NewAggregatesWriter(def), resultTracker{}
+	defer env.MustClose(t)
+	for id := range 2 {
+		_, err := w.PutDocument(t.Context(), strconv.Itoa(id), parse(t, `{"K":"1e0","N":5}`), jsondoc.Value{})
+		must(t, err)
+	}
+	tracker.flush(t, env, w)
+	tracker.check(t, env, []string{`{"@exact":"1e0","Count":2,"Min":5}`})
+}
