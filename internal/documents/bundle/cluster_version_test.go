@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -175,6 +176,77 @@ func TestClusterVersion_ReplicasConverge(t *testing.T) {
 				rt.Fatalf("the replicas differ:\n%s\n%s", got, want)
 			}
 		}
+	})
+}
+
+// A document that is created after its tombstone was purged does not descend from the delete. If it
+// then loses a conflict, its revision must still follow the delete revision.
+func TestClusterVersion_OrdersLoserAfterPurgedDelete(t *testing.T) {
+	for _, isWinnerClusterWide := range []bool{false, true} {
+		replicas := newReplicasThatKeepConflicts(t)
+		useNewestFormat(replicas)
+		enableRevisions(replicas)
+		first, second := replicas[0], replicas[2]
+		var log clusterLog
+		first.putInCollection(t, "a", "Kept", 1)
+		log.propose(t, first, "", 0)
+		log.catchUp(t, replicas...)
+		converge(t, replicas)
+		settled := first.knownVector(t).With(changevector.RaftTag, 1, "c123456789012345678901")
+		for _, r := range replicas {
+			r.purgeSettledTombstone(t, settled)
+		}
+		configureCollections(replicas, nil)
+		first.putInCollection(t, "a", "Kept", 2)
+		second.putInCollection(t, "a", "Kept", 3)
+		converge(t, replicas)
+		if isWinnerClusterWide {
+			log.propose(t, first, "Kept", 4)
+			log.catchUp(t, replicas...)
+		} else {
+			first.putInCollection(t, "a", "Kept", 4)
+		}
+		converge(t, replicas)
+		for _, r := range replicas {
+			r.wantVersions(t, "a", 1, 0, 2, 3)
+			r.check(t)
+		}
+	}
+}
+
+// A write that loses to a cluster-wide delete comes before it, although it has the later time.
+func TestClusterVersion_OrdersLoserBeforeTheWinningDelete(t *testing.T) {
+	replicas := newReplicas(t)
+	useNewestFormat(replicas)
+	enableRevisions(replicas)
+	first, lagging := replicas[0], replicas[2]
+	var log clusterLog
+	first.putInCollection(t, "a", "Kept", 1)
+	converge(t, replicas)
+	log.propose(t, first, "", 0)
+	log.catchUp(t, first, replicas[1])
+	configureCollections(replicas, nil)
+	lagging.putInCollection(t, "a", "Kept", 2)
+	first.apply(t, lagging.feed(t, 0)...)
+	log.catchUp(t, lagging)
+	converge(t, replicas)
+	for _, r := range replicas {
+		r.wantVersions(t, "a", 1, 2, 0)
+	}
+}
+
+// purgeSettledTombstone advances the settled vector, and fails unless a tombstone can then be purged.
+func (r *replica) purgeSettledTombstone(t *testing.T, settled changevector.Vector) {
+	t.Helper()
+	r.update(t, func(tx *storage.WriteTx) error {
+		if err := r.store.AdvanceSettled(tx, settled); err != nil {
+			return err
+		}
+		counts, err := r.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
+		if counts == (bundle.PurgeCounts{}) {
+			t.Error("the tombstone was not purged")
+		}
+		return err
 	})
 }
 

@@ -315,16 +315,7 @@ func TestReplicas_OrderImportedVersionAfterPurgedDelete(t *testing.T) {
 	first.putInCollection(t, "a", "Kept", 7)
 	first.delete(t, "a")
 	converge(t, replicas)
-	second.update(t, func(tx *storage.WriteTx) error {
-		if err := second.store.AdvanceSettled(tx, first.knownVector(t)); err != nil {
-			return err
-		}
-		counts, err := second.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
-		if counts == (bundle.PurgeCounts{}) {
-			t.Error("the tombstone was not purged")
-		}
-		return err
-	})
+	second.purgeSettledTombstone(t, first.knownVector(t))
 	second.importVersions(t, "a", 1)
 	second.wantVersions(t, "a", 7, 0, 1)
 }

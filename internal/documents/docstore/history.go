@@ -176,7 +176,7 @@ func (w *write) currentStaysRemoved() (bool, error) {
 
 func (w *write) saveLosers() error {
 	for i := range w.change.Losers {
-		if err := w.history().SaveLoser(w.revisionOf(&w.change.Losers[i])); err != nil {
+		if err := w.history().SaveLoser(w.revisionOf(&w.change.Losers[i]), w.change.Vector); err != nil {
 			return err
 		}
 	}

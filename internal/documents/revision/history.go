@@ -112,8 +112,12 @@ func (h *History) SaveCurrent(r *Revision) error {
 }
 
 // SaveLoser stores a conflict revision, unless the version has a revision or had one that was removed.
-func (h *History) SaveLoser(r *Revision) error {
+// winner is the change vector of the version that replaces it.
+func (h *History) SaveLoser(r *Revision, winner []byte) error {
 	r.Flags |= docrow.Conflicted | docrow.Late
+	if err := h.placeAfterEarlierDelete(r, NewKey(winner, 0, 0).ClusterTx); err != nil {
+		return err
+	}
 	if err := h.placeAmongRelatives(r); err != nil {
 		return err
 	}

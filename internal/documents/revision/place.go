@@ -85,6 +85,28 @@ func (h *History) placeAmongRelatives(r *Revision) error {
 	return err
 }
 
+// placeAfterEarlierDelete raises Key.ClusterTx of a loser to that of the newest delete before its
+// time. If the tombstone was purged, the change vector of a recreated document lacks the cluster-wide
+// transactions of its history, and would sort before them. The loser stays before the transaction to
+// which it has lost, which winnerTx identifies.
+func (h *History) placeAfterEarlierDelete(r *Revision, winnerTx int64) error {
+	if h.cfg.HasOtherReplicas && !h.cfg.ReplicatesRetention {
+		return nil // Replicas of earlier releases derive the order from the change vector.
+	}
+	seen := 0
+	for row, err := range h.store.ordered(h.tx, h.prefix, newestFirst) {
+		if seen++; err != nil || seen > relativesMax || row.key.ClusterTx <= r.Key.ClusterTx {
+			return err
+		}
+		hasWon := r.Key.ClusterTx < winnerTx && winnerTx <= row.key.ClusterTx
+		if !hasWon && isDelete(&row.Row) && row.key.compareTimes(r.Key) < 0 {
+			r.Key.ClusterTx = row.key.ClusterTx
+			break
+		}
+	}
+	return nil
+}
+
 // placeByTime orders a revision by the times of its key, or else by its own time, as far as its
 // relatives allow. It takes Key.ClusterTx from the first revision that is later, or from the newest.
 func (h *History) placeByTime(r *Revision) error {
