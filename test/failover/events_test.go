@@ -100,6 +100,9 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
 		c.mustDo("a", "DELETE", "/admin/cluster/node?nodeTag=C", "")
+		// The leader sends notices of the removal for a few seconds. A node that gets one leaves at once,
+		// and may never connect.
+		<-time.After(10 * time.Second)
 		c.start("c")
 		c.healAndSettle()
 		c.wantLogged("a", "Node C left the cluster", 1)
