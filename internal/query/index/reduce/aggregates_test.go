@@ -118,14 +118,15 @@ func TestAggregates_CombinePartialResultsExactly(t *testing.T) {
 
 func TestAggregates_AllowAKeyNamedLikeTheExactNumbers(t *testing.T) {
 	def := reduce.Aggregates{
-		Keys: []reduce.Key{{Name: "@exact", Path: "K"}}, CountField: "Count", Fields: []reduce.Aggregate{{Op: reduce.OpMin, Name: "Min", Path: "N"}},
+		Keys: []reduce.Key{{Name: "@exact", Path: "K", WholeArray: true}}, CountField: "Count",
+		Fields: []reduce.Aggregate{{Op: reduce.OpMin, Name: "Min", Path: "N"}},
 	}
 	env, w, tracker := storagetest.NewEnv(t), reduce.NewAggregatesWriter(def), resultTracker{}
 	defer env.MustClose(t)
 	for id := range 2 {
-		_, err := w.PutDocument(t.Context(), strconv.Itoa(id), parse(t, `{"K":"1e0","N":5}`), jsondoc.Value{})
+		_, err := w.PutDocument(t.Context(), strconv.Itoa(id), parse(t, `{"K":["1e0"],"N":5}`), jsondoc.Value{})
 		must(t, err)
 	}
 	tracker.flush(t, env, w)
-	tracker.check(t, env, []string{`{"@exact":"1e0","Count":2,"Min":5}`})
+	tracker.check(t, env, []string{`{"@exact":["1e0"],"Count":2,"Min":5}`})
 }
