@@ -38,7 +38,9 @@ type consumer struct {
 
 	// lastUnacked holds, for each queue, the last unacknowledged delivery returned by Receive.
 	lastUnacked map[string]amqp.Delivery
-	hadBacklog  bool
+	// firstEvents has a Go channel for each queue that had messages waiting when Open subscribed to
+	// it. The channel is closed once the first delivery has arrived, or the subscription has ended.
+	firstEvents []<-chan struct{}
 	// backlog is the number of messages that were waiting in the queues at countedAt.
 	backlog   int64
 	countedAt time.Time
@@ -81,26 +83,29 @@ func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err 
 		return err
 	}
 	c.events, c.stop, c.lastUnacked = make(chan queueEvent), make(chan struct{}), map[string]amqp.Delivery{}
-	c.channels, c.activeSubscriptions, c.failure, c.hadBacklog = nil, 0, nil, false
+	c.channels, c.activeSubscriptions, c.failure, c.firstEvents = nil, 0, nil, nil
 	waiting, err := c.countMessages(ctx)
 	if err != nil {
 		return err
 	}
 	for _, queue := range c.options.Queues {
-		if err := c.session.withTimeout(ctx, requestTimeout, func() error { return c.subscribe(queue) }); err != nil {
+		firstEvent := make(chan struct{})
+		if err := c.session.withTimeout(ctx, requestTimeout, func() error { return c.subscribe(queue, firstEvent) }); err != nil {
 			if c.activeSubscriptions == 0 {
 				return c.queueError(queue, err)
 			}
 			c.drain(ctx, c.queueError(queue, err))
 			break
 		}
-		c.hadBacklog = c.hadBacklog || waiting[queue] > 0
+		if waiting[queue] > 0 {
+			c.firstEvents = append(c.firstEvents, firstEvent)
+		}
 	}
 	return nil
 }
 
 // HadBacklog reports whether messages were waiting in a queue to which Open subscribed.
-func (c *consumer) HadBacklog() bool { return c.hadBacklog }
+func (c *consumer) HadBacklog() bool { return len(c.firstEvents) > 0 }
 
 // queueError converts err to an error that explains why the queue cannot be read.
 func (c *consumer) queueError(queue string, err error) error {
@@ -117,8 +122,9 @@ func (c *consumer) queueError(queue string, err error) error {
 }
 
 // subscribe starts consuming a queue on a new AMQP channel, with explicit acknowledgments, and
-// starts the goroutine that forwards its deliveries to c.events.
-func (c *consumer) subscribe(queue string) error {
+// starts the goroutine that forwards its deliveries to c.events. The goroutine closes firstEvent
+// before it forwards its first event.
+func (c *consumer) subscribe(queue string, firstEvent chan<- struct{}) error {
 	ch, err := c.session.conn.Channel()
 	if err != nil {
 		return err
@@ -137,6 +143,7 @@ func (c *consumer) subscribe(queue string) error {
 	c.channels = append(c.channels, ch)
 	c.activeSubscriptions++
 	c.forwarders.Go(func() {
+		signalFirstEvent := sync.OnceFunc(func() { close(firstEvent) })
 		for event := (queueEvent{queue: queue}); event.err == nil; {
 			var open bool
 			if event.delivery, open = <-deliveries; !open {
@@ -145,6 +152,7 @@ func (c *consumer) subscribe(queue string) error {
 					event.err = fmt.Errorf("the connection to RabbitMQ has ended: %w", closeReason(closed, amqp.ErrClosed))
 				}
 			}
+			signalFirstEvent()
 			select {
 			case c.events <- event:
 			case <-c.stop: // Discard the remaining deliveries until the library closes their Go channel.
@@ -161,6 +169,7 @@ func (c *consumer) drain(ctx context.Context, failure error) {
 		return
 	}
 	c.failure = failure
+	c.awaitFirstEvents(ctx)
 	// Ignore errors: a cancellation fails only if the channel or the connection closes, which also
 	// ends the subscription.
 	_ = c.session.withTimeout(ctx, requestTimeout, func() error {
@@ -169,6 +178,21 @@ func (c *consumer) drain(ctx context.Context, failure error) {
 		}
 		return nil
 	})
+}
+
+// awaitFirstEvents waits until each queue with a backlog has begun to deliver it. If a subscription
+// is canceled earlier, a quorum queue takes back the messages that it has already assigned to it,
+// and counts that as a delivery. The wait is limited, because another consumer may have taken the
+// backlog.
+func (c *consumer) awaitFirstEvents(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstDeliveryTimeout)
+	defer cancel()
+	for _, firstEvent := range c.firstEvents {
+		select {
+		case <-firstEvent:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Receive waits for the next batch. The batch may be empty, except while the consumer is draining.

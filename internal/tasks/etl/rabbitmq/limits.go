@@ -26,6 +26,9 @@ const (
 	requestTimeout = 20 * time.Second
 	// confirmTimeout limits the wait for the confirms of unconfirmedMax messages.
 	confirmTimeout = time.Minute
+	// firstDeliveryTimeout limits how long a failed consumer waits for the first deliveries of its
+	// other queues before it cancels their subscriptions.
+	firstDeliveryTimeout = 5 * time.Second
 	// closeTimeout limits the wait for the broker to confirm a close.
 	closeTimeout = time.Second
 	// defaultHeartbeat lets both sides detect a dead connection within about 30 seconds.
