@@ -220,7 +220,7 @@ func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions,
 	for retry := true; retry; {
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			before := o.ResumeFrom
-			o.ResumeFrom, err = dump.ParseMark(stopped.Report.Mark)
+			o.ResumeFrom, o.ResumeCompleteness, err = transfer.ParseMarker(stopped.Report.Mark)
 			must(tg.t, err)
 			if o.ResumeFrom == before && o.ProblemsMax > 0 {
 				tg.t.Fatalf("the import makes no progress beyond %s: %v", before, stopped.Err)
@@ -265,14 +265,7 @@ func FuzzImport(f *testing.F) {
 		defer func() { must(t, errors.Join(uninterrupted.Close(), resumed.Close())) }()
 		report, err := uninterrupted.importFile(bytes.NewReader(file), o)
 		wantAllAccountedFor(t, uninterrupted, file, o, &report)
-		r, openErr := dump.Open(bytes.NewReader(file), o.Read)
-		if openErr != nil {
-			// Skip the resumed import: without a known format, the truncated file could be detected
-			// as another format.
-			return
-		}
-		o.Read.Format, o.ProblemsMax = r.Format(), 0
-		must(t, r.Close())
+		o.ProblemsMax = 0
 		resumedErr := resumed.importWithResumes(file, o, min(int(breakOffset), len(file)))
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			err = stopped.Err
