@@ -187,6 +187,37 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	}
 }
 
+// The first queue has a backlog, but delivers only to its single active consumer, which is another
+// client. The sink must stop waiting for that backlog, and report the failure of its second queue.
+func TestRabbitMQ_ReportsAFailingQueueIfAnotherConsumerHoldsTheBacklog(t *testing.T) {
+	ch, address := openRabbitChannel(t)
+	queue := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum", "x-single-active-consumer": true})
+	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
+	must(t, ch.Qos(1, 0, false))
+	_, err := ch.Consume(queue, "", false, false, false, false, nil)
+	must(t, err)
+	must(t, ch.Confirm(false))
+	for range 2 { // The other client receives one message, and the second one waits.
+		confirm, err := ch.PublishWithDeferredConfirm("", queue, false, false, amqp.Publishing{Body: []byte("{}")})
+		must(t, err)
+		confirm.Wait()
+	}
+
+	o := rabbitOptions("amqp://all:hunter2@" + address)
+	c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, stream}, Node: o.Node})
+	must(t, err)
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), thirdparty.WaitTimeout)
+	defer cancel()
+	must(t, c.Open(ctx, nil))
+	if !c.(consume.Redeliverer).HadBacklog() {
+		t.Fatal("the consumer found no backlog to wait for")
+	}
+	_, err = c.Receive(ctx)
+	wantUnavailable(t, err, "is a stream")
+	must(t, ctx.Err())
+}
+
 func TestRabbitMQ_RefusesAStream(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
