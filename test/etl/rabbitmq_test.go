@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -145,7 +146,7 @@ func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	must(t, ch.Confirm(false))
 	const messages = consume.BatchMax + 100
 	for failingQueue, want := range map[string]string{
-		"missing": "does not exist", stream: "is a stream", exclusive: "exclusive use", deleted: deleted,
+		"missing": "does not exist", stream: "is a stream", exclusive: "exclusive use by another consumer", deleted: deleted,
 	} {
 		queue := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"})
 		var confirm *amqp.DeferredConfirmation
@@ -216,6 +217,49 @@ func TestRabbitMQ_ReportsAFailingQueueIfAnotherConsumerHoldsTheBacklog(t *testin
 	_, err = c.Receive(ctx)
 	wantUnavailable(t, err, "is a stream")
 	must(t, ctx.Err())
+}
+
+// A consumer acknowledges a part of its messages from two queues. The next one is throttled: it
+// receives the rest, one message of each queue at a time.
+func TestRabbitMQ_AcknowledgesAPartAndThrottles(t *testing.T) {
+	ch, address := openRabbitChannel(t)
+	must(t, ch.Confirm(false))
+	const perQueue = 5
+	queues := []string{declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"}), declareRabbitQueue(t, ch, nil)}
+	for i := range 2 * perQueue {
+		confirm, err := ch.PublishWithDeferredConfirm("", queues[i%2], false, false, amqp.Publishing{MessageId: fmt.Sprint(i)})
+		must(t, err)
+		confirm.Wait()
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), thirdparty.WaitTimeout)
+	defer cancel()
+	c := openConsumer(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, queues...).(consume.Redeliverer)
+	var first []consume.Message
+	for len(first) < 2*perQueue {
+		b, err := c.Receive(ctx)
+		must(t, err)
+		first = append(first, b.Messages...)
+	}
+	must(t, c.AcknowledgeFirst(ctx, 3))
+	c.Close()
+
+	c.Throttle()
+	must(t, c.Open(ctx, nil))
+	for rest := first[3:]; len(rest) > 0; {
+		b, err := c.Receive(ctx)
+		must(t, err)
+		if len(b.Messages) > len(queues) {
+			t.Fatalf("a throttled consumer received %s at once", messageIDs(b.Messages))
+		}
+		for _, m := range b.Messages {
+			i := slices.IndexFunc(rest, func(want consume.Message) bool { return want.ID == m.ID })
+			if i < 0 {
+				t.Fatalf("received message %s, want one of %s", m.ID, messageIDs(rest))
+			}
+			rest = slices.Delete(rest, i, i+1)
+		}
+		must(t, c.Acknowledge(ctx))
+	}
 }
 
 func TestRabbitMQ_RefusesAStream(t *testing.T) {

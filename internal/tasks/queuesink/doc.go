@@ -14,8 +14,8 @@
 // retried client writes.
 //
 // A broker may drop a message that it has delivered too often. A reader (reader.go) therefore keeps
-// its batch while writes fail, and pauses the task after deliveriesMax consecutive connections have
-// ended before their messages were acknowledged.
+// its batch while writes fail. If consecutive connections end before their messages are
+// acknowledged, it first takes one message at a time, and after deliveriesMax it pauses the task.
 //
 // Run starts one goroutine per script, one that retries dead letters, and one that removes expired
 // receipts (expire.go). All of them exit before Run returns. The only lock is statusTracker.mu.

@@ -48,11 +48,15 @@ type fixture struct {
 	// indexes in messages: the next one to deliver, and the first unacknowledged one
 	next, acked int
 	// number of calls of Open
-	opens     int
-	delivered int // messages that were delivered at least once
+	opens      int
+	deliveries []int // how often each message was delivered; shorter than messages if some never were
+	batchMax   int   // limits the batches of the current connection
+	queueCount int   // the number of queues that a throttled connection pretends to read
 	// returned by Acknowledge
 	ackFailure error
 	saved      string // the position at the last Save
+	// if set, each connection of redeliveringBroker drains one batch, and then fails with this error
+	queueErr error
 	// returned by Open and Receive
 	brokerErr error
 	// the other replica is not connected yet, so a new pass waits for it
@@ -77,7 +81,10 @@ func withFixture(t *testing.T, source string, test func(f *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
 		defer engine.Close()
-		f := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicatedEtag: 1 << 60, stop: func() {}}
+		f := &fixture{
+			t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}),
+			batchMax: consume.BatchMax, queueCount: 1, replicatedEtag: 1 << 60, stop: func() {},
+		}
 		defer f.db.MustClose()
 		f.options = queuesink.Options{
 			DB: f.db.DB, Now: time.Now, Key: taskKey, Task: f, Replicas: f, Logger: slog.New(slog.DiscardHandler),
@@ -222,14 +229,18 @@ func (f *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 	for {
 		var changed chan struct{}
 		f.withLock(func() {
-			for changed, err = f.changed, f.brokerErr; f.next < len(f.messages) && len(b.Messages) < consume.BatchMax; f.next++ {
+			for changed, err = f.changed, f.brokerErr; f.next < len(f.messages) && len(b.Messages) < f.batchMax; f.next++ {
 				m := f.messages[f.next]
 				if f.logID != "" {
 					m.Place = &consume.Position{Log: f.logID, Offset: int64(f.next)}
 				}
 				b.Messages = append(b.Messages, m)
-				b.Redelivered = b.Redelivered || f.next < f.delivered
-				f.delivered = max(f.delivered, f.next+1)
+				if f.next < len(f.deliveries) {
+					b.Redelivered = true
+				} else {
+					f.deliveries = append(f.deliveries, make([]int, f.next+1-len(f.deliveries))...)
+				}
+				f.deliveries[f.next]++
 			}
 		})
 		if len(b.Messages) > 0 || err != nil {
@@ -255,15 +266,42 @@ func (f *fixture) Acknowledge(context.Context) (err error) {
 func (f *fixture) Close() {}
 
 // redeliveringBroker is the fake broker as a consume.Redeliverer.
-type redeliveringBroker struct{ *fixture }
+type redeliveringBroker struct {
+	*fixture
+	drained bool
+}
 
-func (b redeliveringBroker) HadBacklog() (had bool) {
+func (b *redeliveringBroker) Receive(ctx context.Context) (consume.Batch, error) {
+	if b.drained {
+		return consume.Batch{}, b.queueErr
+	}
+	batch, err := b.fixture.Receive(ctx)
+	b.drained = b.queueErr != nil
+	batch.Draining = b.drained
+	return batch, err
+}
+
+func (b *redeliveringBroker) HadBacklog() (had bool) {
 	b.withLock(func() { had = b.acked < len(b.messages) })
 	return had
 }
 
+func (b *redeliveringBroker) Throttle() { b.withLock(func() { b.batchMax = b.queueCount }) }
+
+func (b *redeliveringBroker) AcknowledgeFirst(_ context.Context, n int) (err error) {
+	b.withLock(func() {
+		if err = b.ackFailure; err == nil && !b.losesAcks {
+			b.acked += n
+		}
+	})
+	return err
+}
+
 func (f *fixture) useRedeliveringBroker() {
-	f.options.NewConsumer = func([]string) (consume.Consumer, error) { return redeliveringBroker{f}, nil }
+	f.options.NewConsumer = func([]string) (consume.Consumer, error) {
+		f.withLock(func() { f.batchMax = consume.BatchMax })
+		return &redeliveringBroker{fixture: f}, nil
+	}
 }
 
 // The methods below implement queuesink.Replicas.

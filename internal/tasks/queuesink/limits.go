@@ -53,9 +53,17 @@ const (
 
 	// deliveriesMax is the number of consecutive connections that may end before their messages are
 	// acknowledged; then the task pauses. A RabbitMQ 4 quorum queue drops a message after 20
-	// redeliveries. Twice deliveriesMax is less than that, so nothing is lost even if an operator
-	// resumes the task once and it pauses again.
+	// redeliveries. Resuming the task allows one more connection, so nothing is lost even if an
+	// operator resumes it several times and it pauses again.
 	deliveriesMax = 8
+	// deliveriesUnthrottled is the number of consecutive connections that take full batches. Later
+	// ones take one message of each queue at a time, so that an interruption does not use up a
+	// delivery of the messages behind it.
+	deliveriesUnthrottled = 2
+	// throttleQuietPeriod is how long a throttled connection must receive no redelivered message
+	// before the reader takes full batches again. One batch without any proves too little, because it
+	// may lack the messages of some queues.
+	throttleQuietPeriod = time.Second
 
 	// backoffMin and backoffMax bound the exponential backoff after a failure.
 	backoffMin = time.Second

@@ -1,8 +1,10 @@
 package queuesink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage"
@@ -28,44 +30,78 @@ type reader struct {
 // each batch, except for a batch left over from a failed consumer (consume.Batch.Draining), which
 // does not show that the broker works.
 func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error {
+	for {
+		if err := r.readConnection(ctx, onProgress); err != nil {
+			return err
+		}
+	}
+}
+
+// readConnection does the work of read on one connection. It returns nil if the connection is
+// throttled and no longer needs to be.
+func (r *reader) readConnection(ctx context.Context, onProgress func(backlog int64)) error {
 	consumer, err := r.NewConsumer(r.program.Queues)
 	if err != nil {
 		return err
 	}
 	defer consumer.Close()
-	if err := r.open(ctx, consumer); err != nil {
+	throttled, err := r.open(ctx, consumer)
+	if err != nil {
 		return err
+	}
+	throttle, batchMax := newThrottleState(), consume.BatchMax
+	if throttled {
+		batchMax = 1 // so that even a short connection stores a message, however many queues there are
 	}
 	for {
 		b, err := consumer.Receive(ctx)
-		if err == nil && len(b.Messages) > 0 {
-			err = r.processBatch(ctx, consumer, b.Messages)
-		}
 		if err != nil {
 			return err
 		}
 		// A broker sends redelivered messages first. A batch without any, even an empty one,
 		// therefore shows that all of them are stored, and that the count of deliveries can start
 		// over.
-		if !b.Redelivered {
-			r.status.setDeliveries(r.program.Name, 0)
+		caughtUp := !b.Redelivered && (!throttled || throttle.isQuiet())
+		if throttled && throttle.confirmsAcknowledgment(b) {
+			// The message that the earlier throttled connections held is gone, so they no longer
+			// count.
+			r.saveDeliveries(ctx, deliveriesUnthrottled+1)
+		}
+		for messages := range slices.Chunk(b.Messages, batchMax) {
+			if err := r.processBatch(ctx, consumer, messages); err != nil {
+				return err
+			}
+		}
+		if throttled {
+			throttle.recordAcknowledged(b)
+		}
+		if caughtUp {
+			r.saveDeliveries(ctx, 0)
+		} else if throttled && b.Draining { // no next message will confirm the acknowledgment
+			r.saveDeliveries(ctx, deliveriesUnthrottled+1)
 		}
 		if !b.Draining {
 			onProgress(b.Backlog)
+			if throttled && caughtUp {
+				return nil
+			}
 		}
 	}
 }
 
-// open connects the consumer.
-func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
+// open connects the consumer, and reports whether it has throttled it.
+func (r *reader) open(ctx context.Context, consumer consume.Consumer) (throttled bool, err error) {
 	if redeliverer, ok := consumer.(consume.Redeliverer); ok {
-		return r.openWithDeliveryLimit(ctx, redeliverer)
+		if throttled = r.status.deliveries(r.program.Name) >= deliveriesUnthrottled; throttled {
+			redeliverer.Throttle()
+		}
+		return throttled, r.openWithDeliveryLimit(ctx, redeliverer)
 	}
 	stored, err := r.storedOffsets()
 	if err != nil {
-		return err
+		return false, err
 	}
-	return consumer.Open(ctx, stored)
+	return false, consumer.Open(ctx, stored)
 }
 
 // openWithDeliveryLimit connects to a broker that may drop a message after delivering it too often.
@@ -81,7 +117,7 @@ func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Red
 	}
 	deliveries := r.status.deliveries(r.program.Name)
 	if deliveries >= deliveriesMax {
-		r.status.setDeliveries(r.program.Name, 0) // so that the task can be resumed
+		r.status.setDeliveries(r.program.Name, deliveriesMax-1) // so that resuming allows one more connection
 		return pauseError{fmt.Errorf("%d connections in a row ended before their messages were acknowledged, "+
 			"and the broker may drop a message that is delivered too often: "+
 			"find the cause in the logs of the node and the broker, then resume the task", deliveries)}
@@ -89,11 +125,20 @@ func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Red
 	if err := consumer.Open(ctx, nil); err != nil || !consumer.HadBacklog() {
 		return err
 	}
-	r.status.setDeliveries(r.program.Name, deliveries+1)
-	// Save the count in the cluster, so that it survives a crash. Ignore the error: failing here
-	// would return the messages to the broker, and the task retries the save by itself.
-	_ = r.Task.Save(ctx)
+	r.saveDeliveries(ctx, deliveries+1)
 	return nil
+}
+
+// saveDeliveries changes the script's count of deliveries, and saves it in the cluster so that it
+// survives a crash.
+func (r *reader) saveDeliveries(ctx context.Context, n int) {
+	if r.status.deliveries(r.program.Name) == n {
+		return
+	}
+	r.status.setDeliveries(r.program.Name, n)
+	// Ignore the error: failing here would return the messages to the broker, and the task retries
+	// the save by itself.
+	_ = r.Task.Save(ctx)
 }
 
 // storedOffsets returns where to start reading each of the script's topics. A topic continues from
@@ -134,8 +179,12 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 		items[i] = item{message: m, program: r.program}
 	}
 	outcome, etag, err := r.storeWithRetry(ctx, items)
-	if err == nil {
-		err = r.acknowledge(ctx, consumer, etag)
+	if redeliverer, ok := consumer.(consume.Redeliverer); ok && outcome.processedCount > 0 {
+		// If the pass ended between two transactions, only a part of the batch is stored.
+		acknowledgeStored := func(ctx context.Context) error { return redeliverer.AcknowledgeFirst(ctx, outcome.processedCount) }
+		err = cmp.Or(err, r.acknowledge(ctx, etag, acknowledgeStored))
+	} else if err == nil {
+		err = r.acknowledge(ctx, etag, consumer.Acknowledge)
 	}
 	if err != nil {
 		return err
@@ -165,17 +214,18 @@ func (r *reader) storeWithRetry(ctx context.Context, items []item) (total commit
 	err = r.runWithRetry(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
 		result, lastEtag, err := r.store(ctx, items)
 		items = items[result.processedCount:]
+		total.processedCount += result.processedCount
 		total.failed = append(total.failed, result.failed...)
-		etag = lastEtag
+		etag = max(etag, lastEtag)
 		return err
 	})
 	return total, etag, err
 }
 
-// acknowledge waits for replication and acknowledges the batch. It continues for ackGracePeriod
-// after ctx is canceled, so that pausing, changing or moving a sink does not cause a stored batch
-// to be redelivered.
-func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, etag int64) error {
+// acknowledge waits for replication and then calls send, which acknowledges the stored messages. It
+// continues for ackGracePeriod after ctx is canceled, so that pausing, changing or moving a sink
+// does not cause them to be redelivered.
+func (r *reader) acknowledge(ctx context.Context, etag int64, send func(context.Context) error) error {
 	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
@@ -188,7 +238,7 @@ func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, eta
 	if err := r.awaitReplication(graceCtx, etag); err != nil {
 		return err
 	}
-	return consumer.Acknowledge(graceCtx)
+	return send(graceCtx)
 }
 
 // awaitReplication blocks until another replica has the writes up to etag, or no other replica is

@@ -25,8 +25,8 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 	replanTimeMax)
 
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
-// returns the database's last etag after the last commit. After an error, the first total.done
-// items are committed.
+// returns the database's last etag after the last commit. After an error, the first
+// total.processedCount items are committed.
 //
 // A rejected write rolls back the whole transaction, so store marks that item as failed and tries
 // again. After a transaction that stored only some of the items, the next one takes at most twice
@@ -46,7 +46,7 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 			err = s.Task.Confirm(ctx)
 		}
 		if err != nil {
-			return total, 0, err
+			return total, etag, err
 		}
 		cmd := commitCommand{sink: s, items: items[:n], rejectedIndex: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
@@ -60,7 +60,7 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 				cmd.rejectedIndex = 0
 			}
 			if cmd.rejectedIndex < 0 || !isMessageFault(err) {
-				return total, 0, err
+				return total, etag, err
 			}
 			it := &items[cmd.rejectedIndex]
 			// End the next transaction at this item, so that earlier messages are not rolled back

@@ -24,7 +24,8 @@ import (
 // queues, and only then reports the error.
 type consumer struct {
 	*address
-	options consume.Options
+	options  consume.Options
+	prefetch int // limits the unacknowledged messages of each queue
 
 	session             *session
 	channels            []*amqp.Channel // one for each subscription
@@ -36,8 +37,8 @@ type consumer struct {
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
-	// lastUnacked holds, for each queue, the last unacknowledged delivery returned by Receive.
-	lastUnacked map[string]amqp.Delivery
+	// unacked lists the unacknowledged messages in the order in which Receive returned them.
+	unacked []deliveryTag
 	// firstEvents has a Go channel for each queue that had messages waiting when Open subscribed to
 	// it. The channel is closed once the first delivery has arrived, or the subscription has ended.
 	firstEvents []<-chan struct{}
@@ -61,6 +62,13 @@ type queueEvent struct {
 	isChannelClosed bool
 }
 
+// deliveryTag identifies a delivery in an acknowledgment.
+type deliveryTag struct {
+	queue   string
+	channel amqp.Acknowledger
+	tag     uint64
+}
+
 // NewConsumer is the consume.Driver for RabbitMQ.
 func NewConsumer(o consume.Options) (consume.Consumer, error) {
 	a, err := parseAddress(o.Connection.RabbitMQ, o.Node)
@@ -72,8 +80,11 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 			return nil, err
 		}
 	}
-	return &consumer{address: a, options: o}, nil
+	return &consumer{address: a, options: o, prefetch: prefetchMax}, nil
 }
+
+// Throttle limits the consumer to one unacknowledged message of each queue.
+func (c *consumer) Throttle() { c.prefetch = 1 }
 
 // Open connects, checks that all queues exist, and then subscribes to them. If a subscription fails
 // after another has succeeded, Open starts draining and returns nil; Receive reports the failure
@@ -82,7 +93,7 @@ func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err 
 	if c.session, err = c.connect(ctx, c.options.Name); err != nil {
 		return err
 	}
-	c.events, c.stop, c.lastUnacked = make(chan queueEvent), make(chan struct{}), map[string]amqp.Delivery{}
+	c.events, c.stop, c.unacked = make(chan queueEvent), make(chan struct{}), nil
 	c.channels, c.activeSubscriptions, c.failure, c.firstEvents = nil, 0, nil, nil
 	waiting, err := c.countMessages(ctx)
 	if err != nil {
@@ -112,6 +123,8 @@ func (c *consumer) queueError(queue string, err error) error {
 	switch {
 	case hasReplyCode(err, amqp.NotFound):
 		return fmt.Errorf("queue %q does not exist in the virtual host %q: declare it in RabbitMQ", queue, c.Vhost)
+	case hasReplyCode(err, amqp.AccessRefused) && strings.Contains(err.Error(), "in exclusive use"):
+		return fmt.Errorf("queue %q is in exclusive use by another consumer: stop that consumer, or give the sink its own queue", queue)
 	case hasReplyCode(err, amqp.AccessRefused):
 		return fmt.Errorf("the account may not read queue %q: give it the read permission (%w)", queue, err)
 	case hasReplyCode(err, amqp.PreconditionFailed) && strings.Contains(err.Error(), "rabbit_stream_queue"):
@@ -130,7 +143,7 @@ func (c *consumer) subscribe(queue string, firstEvent chan<- struct{}) error {
 		return err
 	}
 	closed := ch.NotifyClose(make(chan *amqp.Error, 1))
-	if err := ch.Qos(prefetchMax, 0, false); err != nil {
+	if err := ch.Qos(c.prefetch, 0, false); err != nil {
 		return err
 	}
 	// A sink cannot read a stream, but AMQP has no way to query the type of a queue. So pass
@@ -222,7 +235,8 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 			if len(b.Messages) == 0 {
 				timer.Reset(batchLinger)
 			}
-			b.Messages, c.lastUnacked[event.queue] = append(b.Messages, newMessage(event.queue, &event.delivery)), event.delivery
+			b.Messages = append(b.Messages, newMessage(event.queue, &event.delivery))
+			c.unacked = append(c.unacked, deliveryTag{event.queue, event.delivery.Acknowledger, event.delivery.DeliveryTag})
 			b.Redelivered = b.Redelivered || event.delivery.Redelivered
 		case <-timer.C:
 			collecting = false
@@ -249,7 +263,7 @@ func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *con
 	c.drain(ctx, last.err)
 	if last.isChannelClosed {
 		b.Messages = slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Queue == last.queue })
-		delete(c.lastUnacked, last.queue)
+		c.unacked = slices.DeleteFunc(c.unacked, func(d deliveryTag) bool { return d.queue == last.queue })
 	}
 }
 
@@ -317,10 +331,20 @@ func headerStrings(headers amqp.Table) map[string]string {
 
 // Acknowledge acknowledges all messages that Receive has returned so far.
 func (c *consumer) Acknowledge(ctx context.Context) error {
-	defer clear(c.lastUnacked)
+	return c.AcknowledgeFirst(ctx, len(c.unacked))
+}
+
+// AcknowledgeFirst acknowledges the first n of the unacknowledged messages that Receive has
+// returned.
+func (c *consumer) AcknowledgeFirst(ctx context.Context, n int) error {
+	lastByQueue := map[string]deliveryTag{}
+	for _, d := range c.unacked[:n] {
+		lastByQueue[d.queue] = d
+	}
+	c.unacked = slices.Delete(c.unacked, 0, n)
 	return c.session.withTimeout(ctx, requestTimeout, func() error {
-		for queue, d := range c.lastUnacked {
-			if err := d.Ack(true); err != nil { // also acknowledges all earlier deliveries on the channel
+		for queue, d := range lastByQueue {
+			if err := d.channel.Ack(d.tag, true); err != nil { // also acknowledges all earlier deliveries on the channel
 				return fmt.Errorf("acknowledge the messages of queue %q: %w", queue, err)
 			}
 		}

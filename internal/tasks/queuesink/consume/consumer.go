@@ -31,6 +31,12 @@ type Redeliverer interface {
 	// HadBacklog reports whether Open found messages waiting, which the broker then began to
 	// deliver.
 	HadBacklog() bool
+	// Throttle makes the consumer hold at most one unacknowledged message of each queue. It must be
+	// called before Open.
+	Throttle()
+	// AcknowledgeFirst acknowledges the first n of the unacknowledged messages that Receive has
+	// returned.
+	AcknowledgeFirst(ctx context.Context, n int) error
 }
 
 // BatchMax limits the messages in a batch, and thus in a transaction.
