@@ -52,6 +52,7 @@ func (h *Handler) handleWithAdmission(r *web.Request, rt *web.Route) error {
 		return err
 	}
 	r.Admitted = true // ServeHTTP calls Done, after the response
+	r.AcquireBuffer()
 	if isAbandoned(r) {
 		return context.Canceled
 	}

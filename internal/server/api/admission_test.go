@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"weak"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -31,8 +32,25 @@ func (c blockingCommand) Run(*storage.WriteTx, *bundle.Store) error {
 	return nil
 }
 
+// fillBufferPool replaces the pooled response buffers with large ones.
+func fillBufferPool() (buffers []weak.Pointer[byte]) {
+	emptyBufferPool()
+	for range 16 {
+		buf := make([]byte, web.PooledBytesMax)
+		buffers = append(buffers, weak.Make(&buf[0]))
+		web.PutBuffer(&buf, buf)
+	}
+	return buffers
+}
+
+// emptyBufferPool relies on sync.Pool dropping its contents within two collections.
+func emptyBufferPool() {
+	runtime.GC()
+	runtime.GC()
+}
+
+// The test is not parallel, because it inspects the process's pool of response buffers.
 func TestAdmission_RefusesWritesWithoutEffect(t *testing.T) {
-	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.NewWithOneQueuedRequest)
 	db, err := n.Server.ClusterTx().DatabaseAt(t.Context(), "db1", 0)
 	if err != nil {
@@ -55,7 +73,11 @@ func TestAdmission_RefusesWritesWithoutEffect(t *testing.T) {
 	// 32 writes may always run, two wait for admission, and one is refused.
 	const running, accepted = 32, 34
 	statuses := make(chan int, accepted+1)
+	var pooled []weak.Pointer[byte]
 	for i := range accepted + 1 {
+		if i == running {
+			pooled = fillBufferPool()
+		}
 		queued := db.WritesQueued()
 		go func() { statuses <- n.Do("PUT", fmt.Sprint(apitest.DocsPath, "?id=", i), `{}`).Status }()
 		for i < running && db.WritesQueued() == queued {
@@ -64,6 +86,10 @@ func TestAdmission_RefusesWritesWithoutEffect(t *testing.T) {
 	}
 	if got := <-statuses; got != http.StatusTooManyRequests {
 		t.Fatalf("first status = %d, want 429", got)
+	}
+	emptyBufferPool()
+	if slices.ContainsFunc(pooled, func(buf weak.Pointer[byte]) bool { return buf.Value() != nil }) {
+		t.Error("a request that waits for admission holds a pooled response buffer")
 	}
 
 	// The connection survives the refusal of a large body, and reads and diagnosis still work.

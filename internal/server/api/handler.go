@@ -144,8 +144,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	if h.cors != nil && h.serveCORS(w, hr) {
 		return
 	}
-	buf := web.GetBuffer()
-	resp := web.Response{Buf: *buf}
+	var resp web.Response
 	resp.TimeoutWriter.ResponseWriter, resp.TimeoutWriter.Request, resp.TimeoutWriter.Timeout = w, hr, h.idleTimeout
 	resp.Writer = &resp.TimeoutWriter
 	r := web.Request{
@@ -179,7 +178,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	h.serve(&r)
 	resp.Send(hr.Method == http.MethodHead)
 	completed = true
-	web.PutBuffer(buf, resp.Buf)
+	resp.ReleaseBuffer()
 }
 
 // serve dispatches r and leaves the result or the error in r's response. It aborts the connection
@@ -197,6 +196,7 @@ func (h *Handler) serve(r *web.Request) {
 	}
 	maskSecrets(r, err)
 	h.env.RefuseOperation(r, err)
+	r.AcquireBuffer()
 	h.writeError(r, err)
 	if web.IsError[*admission.OverloadError](err) || memory.IsBusy(err) {
 		r.CloseMemory()

@@ -52,6 +52,7 @@ type Response struct {
 	clientWaitTime time.Duration // total time spent waiting for the client to read
 	clientLag      time.Duration // how far the client is behind one that reads slowReaderBytesPerSecond
 
+	pooled       *[]byte               // the pool's entry that Buf came from, or nil
 	compressible *Request              // the request, if it allows compression
 	memory       *requestMemory        // nil until it is needed
 	spool        *spool                // takes the place of Writer for an inner request; may be nil
@@ -86,6 +87,23 @@ func PutBuffer(buf *[]byte, body []byte) {
 	}
 	*buf = body
 	bufferPool.Put(buf)
+}
+
+// AcquireBuffer moves Buf to a buffer from the pool, unless it has done so before. Such a buffer is as
+// large as an earlier response, so a request must not take one while thousands may wait beside it.
+func (r *Response) AcquireBuffer() {
+	if r.pooled == nil {
+		r.pooled = GetBuffer()
+		r.Buf = append(*r.pooled, r.Buf...)
+	}
+}
+
+// ReleaseBuffer returns the buffer of AcquireBuffer to the pool, and discards its contents.
+func (r *Response) ReleaseBuffer() {
+	if r.pooled != nil {
+		PutBuffer(r.pooled, r.Buf)
+		r.pooled, r.Buf = nil, nil
+	}
 }
 
 // Str appends s verbatim.
