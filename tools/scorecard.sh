@@ -28,20 +28,21 @@ packages() {
 	split-loses-entry) echo "./internal/storage/btree ./internal/storage" ;;
 	keep-lost-dictionary | forget-use) echo "./internal/storage/compression" ;;
 	lose-merged) echo "./internal/documents/counter" ;;
-	skip-table | add-entry | keep-round) echo "./internal/documents/bundle" ;;
+	skip-table | add-entry | miss-conflict) echo "./internal/documents/bundle" ;;
+	keep-round | roll-up-rest) echo "./internal/documents/timeseries" ;;
 	trust-plan | tell-early | clean-under-reader | forget-waiter | forget-early) echo "./internal/database" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
-		forget-version | miss-conflict | roll-up-rest | restore-anew) echo "./test/model" ;;
+		forget-version | restore-anew) echo "./test/model" ;;
 	ignore-key | forget-waiting | drop-lost | pass-failed | forget-retry) echo "./internal/tasks/subscription" ;;
 	skip-cluster-tombstone | retain-in-arrival-order | revert-skips-schema) echo "./test/metamorphic" ;;
 	mark-early) echo "./internal/tasks/transfer" ;;
 	manifest-early | ship-unconfirmed | retain-unproven | resume-blind | keep-timeline) echo "./internal/tasks/backup" ;;
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
-	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
+	promise-early | reuse-context | forget-commit | stale-read) echo "./internal/cluster/raft" ;;
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/gossip" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
-	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "./internal/tasks/replication" ;;
-	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./test/model ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/gossip" ;;
+	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash | return-deleted) echo "./internal/tasks/replication" ;;
+	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/documents/timeseries ./internal/database ./test/model ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/gossip" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }
@@ -67,7 +68,7 @@ raft_modfile_flag() {
 # in membership and in strict databases do.
 needs_simulation() {
 	case $1 in
-	forget-vote | forget-commit | read-unapplied | forget-members | apply-twice) return 0 ;;
+	forget-vote | read-unapplied | forget-members | apply-twice) return 0 ;;
 	skip-write-set-validation | stale-strict-read | acknowledge-early) return 0 ;;
 	esac
 	return 1
@@ -91,12 +92,16 @@ test_flags() {
 	forget-waiter) echo "-run TestAwait_" ;;
 	forget-early) echo "-run TestConsumer_" ;;
 	skip-table) echo "-run TestFeed_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
-	add-entry | keep-round) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
+	add-entry) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
+	miss-conflict) echo "-run TestAddConflict_" ;;
+	return-deleted) echo "-run TestSet_Census" ;;
+	take-older | keep-removed | keep-life | forget-age) echo "-run TestTable_ -short=false" ;;
+	promise-early | reuse-context | forget-commit) echo "-run TestLog_ -short=false" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel|TestPosition_ -short=false" ;;
 	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "-run TestExchange_" ;;
 	clean-under-reader) echo "-run TestContent_" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
-		forget-version | miss-conflict | roll-up-rest | restore-anew)
+		forget-version | restore-anew)
 		echo "-run TestDatabase_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	esac
 }
