@@ -16,9 +16,9 @@ const (
 	overloadBurst    = 1000 // simultaneous requests, which must all succeed
 
 	throughputPercentMin = 80
-	// A refusal costs about a fifteenth of a short query, mostly in the kernel and in net/http. Four
-	// refusals for each query of the peak rate therefore leave about 70%, and less indicates that
-	// clients are opening connections faster than the node reads them.
+	// This goal assumes that a refusal costs about a fifteenth of a short query, mostly in the kernel
+	// and in net/http. Four refusals for each query of the peak rate then leave about 70%, and less
+	// indicates that clients are opening connections faster than the node reads them.
 	shortThroughputPercentMin = 60
 
 	refusalLatencyMax = 500 * time.Millisecond // at the 99th percentile
