@@ -52,9 +52,14 @@ lint-deep: ## the slow linter rules
 unit: ## all unit tests at full size
 	go test $(TAGS) -timeout 20m $(UNIT_PACKAGES)
 
+# Packages that use testing/synctest run on one processor, for the reason given at test-race.
+SYNCTEST_PACKAGES = $$(go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' $(UNIT_PACKAGES) | grep -w testing/synctest | cut -d ' ' -f 1)
+RACE_TEST = CGO_ENABLED=1 $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeout 40m
+
 .PHONY: race
 race: ## the short and medium tests of all packages with the race detector
-	CGO_ENABLED=1 $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeout 40m $(UNIT_PACKAGES)
+	$(RACE_TEST) -cpu 1 $(SYNCTEST_PACKAGES)
+	$(RACE_TEST) $$(printf '%s\n' $(UNIT_PACKAGES) | grep -vxF "$(SYNCTEST_PACKAGES)")
 
 .PHONY: variants
 variants: ## storage and the layers above it without memory mappings, and encrypted storage
