@@ -8,8 +8,8 @@ const SECONDS = Number(process.env.ROOKERY_SOAK_SECONDS ?? 1);
 // The allowed growth of each of Chrome's metrics: heap bytes, DOM nodes and event listeners.
 const GROWTH_MAX = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 };
 // The I/O view grows until its history is full, so the first measurement waits until the view has
-// received this many events. The view divides its limit (HISTORY_MAX in recording.ts) among the six
-// storage environments of Northwind, and this number is well above the share of one.
+// received this many events. The view divides its limit (HISTORY_MAX in recording.ts) among the
+// storage environments of Northwind, and this number is well above the share of the documents.
 const EVENTS_TO_FILL = 50_000;
 // This many queries fill the list of ended queries (ENDED_MAX in RunningQueries.svelte).
 const QUERIES_PER_ROUND = 20;
@@ -25,11 +25,17 @@ const VIEWS = {
 // repeatFeeds runs in the page. It delivers each WebSocket message many times, so that a few
 // seconds simulate hours. The events in each copy get new sequence numbers, so that the page treats
 // them as new. eventCount counts these events.
+//
+// The I/O events of indexes are left out. The history of each environment varies by a tenth of its
+// share, and if all of them were full, that variation alone could exceed GROWTH_MAX.
 function repeatFeeds(times) {
   globalThis.eventCount = 0;
   globalThis.WebSocket = class extends WebSocket {
     set onmessage(handler) {
       super.onmessage = ({ data }) => {
+        if (data.includes('"Environments"')) {
+          data = JSON.stringify(JSON.parse(data), (_, value) => (value?.Type === "Index" ? { ...value, Events: [] } : value));
+        }
         for (let i = 0; i < times; i++) handler({ data: data.replace(/"Sequence":\d+/g, () => `"Sequence":${++globalThis.eventCount}`) });
       };
     }
