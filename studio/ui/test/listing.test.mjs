@@ -109,6 +109,19 @@ test("documents and their schema", async (t) => {
     await page.getByText("The filter in this link is not valid").waitFor();
   });
 
+  await t.test("a URL update does not cancel a navigation that has begun", async (t) => {
+    const page = await open(t, viewUrl("documents", { collection: "Orders", sort: "Freight" }));
+    // The browser reports the navigation in a later task, so the click comes before that report.
+    await button(page, "Remove: Sorted by Freight").evaluate(
+      (remove, hash) => {
+        location.hash = hash;
+        remove.click();
+      },
+      viewUrl("documents", { collection: ODD_COLLECTION }),
+    );
+    await waitForRows(page, ["odd/2", "odd/1"]);
+  });
+
   await t.test("a large collection is indexed only if the user agrees, and a stale result is marked", async (t) => {
     let isStale = true;
     const editResponse = (edit) => async (route) => route.fulfill({ json: edit(await (await route.fetch()).json()) });

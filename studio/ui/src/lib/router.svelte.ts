@@ -97,6 +97,9 @@ let lastWriteAt = 0;
 // delays this one, and a later call supersedes it.
 function replaceUrl(to: string) {
   clearTimeout(throttleTimer);
+  // The browser changes the hash before it reports a navigation. Replacing the hash in between
+  // would cancel that navigation.
+  if (location.hash !== currentHash) return;
   const wait = lastWriteAt + URL_THROTTLE_MS - Date.now();
   if (wait > 0) {
     throttleTimer = setTimeout(replaceUrl, wait, to);

@@ -1,1 +1,0 @@
-import{ht as e}from"./index-Cd9pjs67.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
