@@ -129,28 +129,47 @@ func FuzzDump(f *testing.F) {
 
 // FuzzLines checks that the reader returns exactly the lines that are JSON objects within
 // ItemBytesMax, each with an optional comma after it, and that no other line ends the stream.
+//
+// The same holds if the origin is left to detection, unless the reader recognizes the output of
+// another database. If it takes a file of objects for PostgreSQL's output, it must be able to read
+// the whole file that way.
 func FuzzLines(f *testing.F) {
-	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
+	for _, seed := range []string{"{}\n\n{\"a\":1}\r\nx\n{\"a", "{ +\n}\n", "{}\n   0 +\n", "{}\n[{}] +\n", "{},\n,{} +\n", "{}\n0\\n "} {
+		f.Add([]byte(seed))
+	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
-		if r == nil || mayBeUTF16(file) {
-			return
-		}
-		if err != nil {
-			t.Fatalf("JSON Lines must only fail with bad items: %v", err)
-		}
-		var want []testItem
-		for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\xEF\xBB\xBF"))) {
-			line = bytes.TrimLeft(bytes.TrimSuffix(line, []byte("\n")), " \t\r\n")
-			text := bytes.TrimSuffix(bytes.TrimRight(line, " \t\r"), []byte(","))
-			if doc, err := jsondoc.Parse(text); err == nil && doc.Root().Kind() == jsondoc.Object && len(line) <= 1000 {
-				want = append(want, testItem{dump.Documents, string(doc.Text())})
+		text := bytes.TrimPrefix(file, []byte("\xEF\xBB\xBF"))
+		for _, origin := range []dump.Origin{dump.PlainJSON, dump.AnyOrigin} {
+			got, r, err := checkBytewiseRead(t, file, dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain, Origin: origin, ItemBytesMax: 1000})
+			if r == nil || mayBeUTF16(file) {
+				return
+			}
+			if detected := r.Report().Origin; detected != dump.PlainJSON && detected != dump.AnyOrigin {
+				if err != nil && detected == dump.PostgreSQL && bytes.HasPrefix(text, []byte("{")) && len(text) <= 1000 {
+					t.Fatalf("the file was taken for PostgreSQL's output, but cannot be read as such: %v", err)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatalf("origin %v: JSON Lines must only fail with bad items: %v", origin, err)
+			}
+			if diff := cmp.Diff(got, objectLines(text, 1000)); diff != "" {
+				t.Fatalf("origin %v: (-got +want)\n%s", origin, diff)
 			}
 		}
-		if diff := cmp.Diff(got, want); diff != "" {
-			t.Fatalf("(-got +want)\n%s", diff)
-		}
 	})
+}
+
+// objectLines returns the lines of text that are JSON objects of at most bytesMax bytes.
+func objectLines(text []byte, bytesMax int) (items []testItem) {
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimLeft(bytes.TrimSuffix(line, []byte("\n")), " \t\r\n")
+		value := bytes.TrimSuffix(bytes.TrimRight(line, " \t\r"), []byte(","))
+		if doc, err := jsondoc.Parse(value); err == nil && doc.Root().Kind() == jsondoc.Object && len(line) <= bytesMax {
+			items = append(items, testItem{dump.Documents, string(doc.Text())})
+		}
+	}
+	return items
 }
 
 // FuzzCSV checks that the reader finds as many rows as encoding/csv in a plain file that both

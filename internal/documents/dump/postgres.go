@@ -72,14 +72,22 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// isWellFormed reports whether b is a sequence of objects or arrays of objects.
+// isWellFormed reports whether b is a sequence of objects or arrays of objects. If b starts with an
+// object, only objects may follow, each after at most one comma, as sequenceDecoder requires.
 //
 // b may be only the first sniffBytes of the file, of which as little as half remains once a
 // wrapping is removed. If b is at least that long, its last object may therefore be incomplete. An
 // incomplete object is not the last one if a later line of b starts another object.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
+	onlyObjects := hasPrefix(b, []byte("{"))
 	for {
+		if onlyObjects {
+			b = bytes.TrimPrefix(bytes.TrimLeft(b, blanks), []byte(","))
+			if b = bytes.TrimLeft(b, blanks); len(b) > 0 && b[0] != '{' {
+				return false
+			}
+		}
 		if b = bytes.TrimLeft(b, blanks+",[]"); len(b) == 0 {
 			return true
 		}
