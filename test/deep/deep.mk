@@ -58,8 +58,10 @@ RACE_TEST = CGO_ENABLED=1 $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeo
 
 .PHONY: race
 race: ## the short and medium tests of all packages with the race detector
-	$(RACE_TEST) -cpu 1 $(SYNCTEST_PACKAGES)
-	$(RACE_TEST) $$(printf '%s\n' $(UNIT_PACKAGES) | grep -vxF "$(SYNCTEST_PACKAGES)")
+	status=0; \
+	$(RACE_TEST) -cpu 1 $(SYNCTEST_PACKAGES) || status=$$?; \
+	$(RACE_TEST) $$(printf '%s\n' $(UNIT_PACKAGES) | grep -vxF "$(SYNCTEST_PACKAGES)") || status=$$?; \
+	exit $$status
 
 .PHONY: variants
 variants: ## storage and the layers above it without memory mappings, and encrypted storage
