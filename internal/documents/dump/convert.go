@@ -25,6 +25,7 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 		err = r.parseLenient(body, err)
 	}
 	if err != nil {
+		r.describeSkippedText(body, err)
 		return err
 	}
 	if r.hasCouchRevisions() {
@@ -55,6 +56,18 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 		return archive.setCollection(item)
 	}
 	return err
+}
+
+// describeSkippedText extends the syntax error of an item that may include other items. An item
+// of JSON Lines always ends with its line.
+func (r *Reader) describeSkippedText(body []byte, err error) {
+	bad, ok := errors.AsType[*badItemError](err)
+	if _, isLine := r.decoder.(*linesDecoder); !ok || isLine || r.csv != nil {
+		return
+	}
+	if syntax, ok := errors.AsType[*jsondoc.SyntaxError](bad.err); ok {
+		hintSkippedText(syntax, body, r.text.position(0))
+	}
 }
 
 // isNotDocument reports whether v is a record of another database that must not be stored, such
@@ -119,7 +132,7 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 		if r.parse(foreign.ShellToExtendedJSON(body)) == nil {
 			return nil
 		}
-	case r.wrapping == noWrapping && bytes.Contains(body, []byte(`\\"`)) && isJSON(removeWrapping(copyText, body)):
+	case r.wrapping == noWrapping && bytes.IndexByte(body, '\\') >= 0 && hasOnlyCopyEscapes(body) && isJSON(removeWrapping(copyText, body)):
 		syntax.Hint = doubledBackslashes.Remedy
 	}
 	return err

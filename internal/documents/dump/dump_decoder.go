@@ -238,7 +238,12 @@ func (d *dumpDecoder) consume(keep bool) (body []byte, err error) {
 // consumeValue consumes the JSON value at the start of the window. If keep is true, it returns the
 // text of the value, or a *badItemError if that text is longer than limit bytes.
 func consumeValue(w *window, limit int, keep bool) ([]byte, error) {
-	n, tooBig, err := w.scanValue(limit, keep)
+	return consumeItem(w, &itemScanner{}, limit, keep)
+}
+
+// consumeItem is like consumeValue for the item whose end scanner finds.
+func consumeItem(w *window, scanner *itemScanner, limit int, keep bool) ([]byte, error) {
+	n, tooBig, err := w.scanItem(scanner, limit, keep)
 	if err != nil {
 		return nil, err
 	}

@@ -57,7 +57,8 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 	checkError(dump.Array, `[{"a":1},{"a":1}x]`, "column 17 (byte 16): a comma or ] was expected", 2)
 	checkError(dump.Array, `[{"a":1}]]`, "unexpected data after the end of the array", 1)
 	checkError(dump.Array, `{}`, "an array was expected", 0)
-	checkError(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): unexpected data after the end of the document", 1)
+	checkError(dump.Single, "{}\n]", "line 2, column 1 (byte 3): unexpected data after the end of the document", 1)
+	checkError(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): item 1 (Documents): an object was expected, but found an array", 1)
 	// Truncated files.
 	checkError(dump.Dump, dumpStart+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
 	checkError(dump.Dump, dumpStart+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)

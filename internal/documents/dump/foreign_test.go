@@ -269,6 +269,39 @@ func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	}
 }
 
+// The files have the layouts in which psql 15 writes jsonb_pretty, NULL rows, columns with other
+// names, and wide rows.
+func TestPostgres_ReadsOtherColumns(t *testing.T) {
+	const first, second = `{"id":1,"s":"a"}`, `{"id":2}`
+	const pretty = "{\n    \"id\": 1,\n    \"s\": \"a\"\n}"
+	quoted := func(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + "\"\n" }
+	wide := func(width int) string {
+		margin := strings.Repeat(" ", width/2)
+		return margin + "jsonb_agg" + margin + "\n" + strings.Repeat("-", width+9) + "\n [" + first + ", " + second + "]\n(1 row)\n\n"
+	}
+	for _, file := range []string{
+		"jsonb_pretty\n" + pretty + "\n" + second + "\n(2 rows)\n",
+		quoted(pretty) + quoted(second),
+		quoted("[\n    " + pretty + ",\n    " + second + "\n]"),
+		"case\n\n" + first + "\n\n" + second + "\n(4 rows)\n",
+		"doc\n[" + first + ", \n " + second + "]\n(1 row)\n",
+		"\\N\n" + first + "\n\\N\n" + second + "\n",
+		wide(20_000), wide(35_000), wide(100_000), wide(300_000),
+	} {
+		wantDocs(t, file, autoDetect, dump.PostgreSQL, "~1 "+first, "~2 "+second)
+	}
+	wantDocs(t, strings.Repeat(" ", 70_000)+second, autoDetect, dump.PlainJSON, second)
+	wantDocs(t, " json_agg \n----------\n \n(1 row)\n\n", autoDetect, dump.PostgreSQL)
+	wantRejected(t, "Timing is on.\n row_to_json \n-------------\n "+second+"\n(1 row)\n", autoDetect, `\timing`)
+	wantRejected(t, "Timing is on.\n "+second+"\n\nTime: 0.5 ms\n", autoDetect, `\timing`)
+	wantRejected(t, " name \n------\n a\n(1 row)\n", autoDetect, "a table drawn as text")
+	wantRejected(t, "row_to_json|"+second+"\n", autoDetect, "expanded output")
+	wantDocs(t, quoted(pretty), dump.ReadOptions{HeaderLine: -1}, dump.AnyOrigin, `{"Column1":`+first+`}`)
+	wantDocs(t, `"{""id"":2}",3`, dump.ReadOptions{HeaderLine: -1}, dump.AnyOrigin, `{"Column1":`+second+`,"Column2":3}`)
+	wantRejected(t, "-[ RECORD 1 ]---------\nrow_to_json | "+second+"\n", autoDetect, "expanded output")
+	wantRejected(t, strings.Repeat(`{"s":"`+strings.Repeat("x", 40_000)+"\"}\n", 2)+`{"j":[\n]}`, autoDetect, "postgresql-copy")
+}
+
 // Documents that only resemble the export of another database are not converted, and cause no notes
 // or warnings. The same holds for documents with @metadata. Nothing is converted either if the user
 // sets the origin PlainJSON, or in a Rookery dump. MongoDB's notation that first occurs after the

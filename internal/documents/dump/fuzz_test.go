@@ -160,6 +160,26 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
+// FuzzRows checks that reading PostgreSQL's rows does not depend on how the input is split into
+// reads, and that no line break within a valid object ends that object.
+func FuzzRows(f *testing.F) {
+	for _, seed := range []string{"{\"a\":\n{\"b\":[\n{},\n{}]}}", "{\"a\":\"b\n {}\n42\n{\"a\":[}\n{}", "doc\n{\"a\":1,\"b\":2}\n(1 row)\n", "\\N\n{}"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, file []byte) {
+		_, _, _ = checkBytewiseRead(t, file, dump.ReadOptions{Origin: dump.PostgreSQL, Compression: dump.Plain})
+		doc, err := jsondoc.Parse(file)
+		if err != nil || doc.Root().Kind() != jsondoc.Object {
+			return
+		}
+		rows := slices.Concat([]byte("{}\n"), file, []byte("\n{}"))
+		got, r, err := checkBytewiseRead(t, rows, dump.ReadOptions{Origin: dump.PostgreSQL, NoIDs: true})
+		if err != nil || len(got)+int(r.Report().Bad) != 3 {
+			t.Fatalf("got %v and %v, want 3 items", got, err)
+		}
+	})
+}
+
 // objectLines returns the lines of text that are JSON objects of at most bytesMax bytes.
 func objectLines(text []byte, bytesMax int) (items []testItem) {
 	for line := range bytes.Lines(text) {

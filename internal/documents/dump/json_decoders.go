@@ -123,6 +123,9 @@ type sequenceDecoder struct {
 	// mayEnd is true if the end of the input is not an error: an object has been consumed, or the
 	// input is allowed to be empty.
 	mayEnd bool
+	// isRows is true if each object starts on a new line, so that other text between the objects is
+	// a bad item and does not end the stream.
+	isRows bool
 }
 
 // documentLocation names the part that a sequenceDecoder reads, in error messages.
@@ -135,9 +138,11 @@ func (d *sequenceDecoder) next() (Kind, Position, error) {
 	}
 	if d.mayEnd && c == ',' {
 		d.text.advance(1)
-		c, _ = d.text.peek()
+		c, ok = d.text.peek()
 	}
-	if c != '{' && d.mayEnd {
+	// jq writes a value that is no object, such as null, at the start of a line.
+	isItem := c == '{' || d.isRows || d.text.position(0).Col == 1 && c != '}' && c != ']'
+	if d.mayEnd && (!ok || !isItem) {
 		return 0, Position{}, expectEOF(d.text, documentLocation)
 	}
 	return Documents, d.text.position(0), nil
@@ -145,8 +150,10 @@ func (d *sequenceDecoder) next() (Kind, Position, error) {
 
 func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
 	d.mayEnd = true
-	body, err := consumeValue(d.text, d.itemBytesMax, keep)
-	return body, wrapTruncation(documentLocation, err)
+	scanner := itemScanner{column: d.text.position(0).Col, isRow: d.isRows || !hasPrefix(d.text.buffered(), []byte("{"))}
+	body, err := consumeItem(d.text, &scanner, d.itemBytesMax, keep)
+	// Without the final line break, the error of an unclosed item is not reported in the next one.
+	return bytes.TrimRight(body, blanks), wrapTruncation(documentLocation, err)
 }
 
 // wrapTruncation turns errTruncated into a *truncation at the given location. It returns other

@@ -110,6 +110,11 @@ func (o *ReadOptions) setDefaults() {
 	invariant.Assert(o.BadMax >= 0, "BadMax %d is negative", o.BadMax)
 }
 
+// describesTable reports whether an option says how the lines of the file are split into columns.
+func (o *ReadOptions) describesTable() bool {
+	return o.Delimiter != 0 || o.HeaderLine != 0 || len(o.Columns) > 0
+}
+
 // Open returns a Reader for file, after reading the first bytes to detect the format. The caller
 // must close the Reader, and remains responsible for closing file afterwards.
 //
@@ -174,7 +179,10 @@ func (r *Reader) initDecoder() error {
 	}
 	if r.format == AnyFormat {
 		var err error
-		if r.format, err = sniff(r.text); err != nil {
+		if r.format, err = sniff(r.text); err == nil && r.format == CSV && !r.opts.describesTable() {
+			r.format, err = sniffTitledJSON(r.text)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -27,31 +27,49 @@ var wrappingNotes = [...]string{
 	copyCSV:   "the CSV quotes that COPY puts around each row were removed",
 }
 
+// jsonFunctions matches the names of the functions that return JSON, which psql uses as column names.
+const jsonFunctions = `row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object|jsonb_pretty`
+
 // psqlHeader matches psql's column header: any name above a horizontal rule or, without a rule, the
 // name of a function that returns JSON. Its first submatch starts after the header, at the JSON or
-// at "(0 rows)".
+// at the row count.
 var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
+	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|` + jsonFunctions + `)[ \r]*\n(\s*(?:[{\[]|\(\d+ rows?\)))`)
 })
+
+var (
+	// psqlColumn matches the name of a column in psql's unaligned format.
+	psqlColumn = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:[\pL_][\pL\d_]*|\?column\?)$`) })
+	// psqlRowCount matches the row count at the end of psql's output.
+	psqlRowCount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\n\(\d+ rows?\)\s*$`) })
+	// quotedObject matches the start of an object, or of an array of objects, in CSV quotes.
+	quotedObject = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^"(?:\[\s*)?\{\s*""`) })
+)
+
+// wideHeaderIndent is less than the indentation of any header of psql that exceeds sniffBytes. psql
+// centers the header above the longest row.
+const wideHeaderIndent = sniffBytes / 16
 
 // detectWrapping detects the wrapping from the first bytes of a file, and returns the size of
 // psql's header, or 0 if there is none.
 //
 // Without a header, each wrapping has a telltale sign: a quoted object with doubled quotes for
-// copyCSV, a + at the end of a line for psqlTable, and \\" or \n before a space for copyText. The
+// copyCSV, a + at the end of a line for psqlTable, and \\", \N or \n before a space for copyText. The
 // last two signs can also occur in plain JSON, so they count only if b is malformed as it is, and
-// well-formed without the wrapping.
-func detectWrapping(b []byte) (w wrapping, headerBytes int) {
+// well-formed without the wrapping. Indented JSON in quotes is left to CSV if isTable is set.
+func detectWrapping(b []byte, isTable bool) (w wrapping, headerBytes int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
 		return psqlTable, found[2]
 	}
 	b = bytes.TrimLeft(b, blanks)
-	if hasPrefix(b, []byte(`"{""`)) || hasPrefix(b, []byte(`"[{""`)) {
-		if row, _, _ := cutValue(bytes.TrimLeft(removeWrapping(copyCSV, b), blanks)); isJSON(row) || len(b) >= sniffBytes {
+	if start := quotedObject().Find(b); start != nil && !(isTable && bytes.ContainsAny(start, blanks)) {
+		row, rest, _ := cutValue(bytes.TrimLeft(removeWrapping(copyCSV, b), blanks))
+		otherCells, _, _ := bytes.Cut(rest, newline)
+		if len(bytes.Trim(otherCells, blanks+",")) == 0 && (isJSON(row) || len(b) >= sniffBytes) {
 			return copyCSV, 0
 		}
 	}
-	if !hasPrefix(b, []byte("{")) && !hasPrefix(b, []byte("[")) {
+	if first := bytes.TrimLeft(b, blanks+copyNull); !hasPrefix(first, []byte("{")) && !hasPrefix(first, []byte("[")) {
 		return noWrapping, 0
 	}
 	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
@@ -59,7 +77,7 @@ func detectWrapping(b []byte) (w wrapping, headerBytes int) {
 			return psqlTable, 0
 		}
 	}
-	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
+	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) || bytes.Contains(b, []byte(copyNull)) {
 		if !isWellFormed(b) && hasOnlyCopyEscapes(b) && isWellFormed(removeWrapping(copyText, b)) {
 			return copyText, 0
 		}
@@ -80,7 +98,7 @@ func isJSON(b []byte) bool {
 // incomplete object is not the last one if a later line of b starts another object.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
-	onlyObjects := hasPrefix(b, []byte("{"))
+	onlyObjects := hasPrefix(bytes.TrimLeft(b, blanks), []byte("{"))
 	for {
 		if onlyObjects {
 			b = bytes.TrimPrefix(bytes.TrimLeft(b, blanks), []byte(","))
@@ -108,7 +126,7 @@ func hasOnlyCopyEscapes(b []byte) bool {
 		if b[i] != '\\' {
 			continue
 		}
-		if i++; bytes.IndexByte([]byte(`\nrt`), b[i]) < 0 {
+		if i++; bytes.IndexByte([]byte(`\nrtN`), b[i]) < 0 {
 			return false
 		}
 	}
@@ -183,6 +201,9 @@ func (u *unwrapper) translate(c byte) byte {
 		if u.accept('n') || u.accept('r') || u.accept('t') {
 			return ' ' // in JSON, these characters occur only as white space
 		}
+		if !u.midLine && u.accept('N') {
+			return ' ' // a NULL row is an empty line, as in the other wrappings
+		}
 	case u.wrapping == copyCSV && c == '"':
 		if u.inside && u.accept('"') {
 			return c
@@ -230,7 +251,10 @@ func (r *Reader) unwrap() {
 	if startsWithDump(bytes.TrimLeft(b, blanks)) {
 		return
 	}
-	w, headerBytes := detectWrapping(b)
+	w, headerBytes := detectWrapping(b, r.opts.describesTable())
+	if w == noWrapping && r.skipOtherHeader(b) {
+		w = psqlTable
+	}
 	if w == noWrapping && r.opts.Origin == PostgreSQLCopy {
 		w = copyText
 	}
@@ -244,4 +268,31 @@ func (r *Reader) unwrap() {
 	if c, _ := r.text.peek(); c != '[' {
 		r.format = Lines
 	}
+}
+
+// skipOtherHeader consumes a header of psql that psqlHeader cannot match, and reports whether there
+// was one. b holds the first sniffBytes of the file. Such a header is either longer than b, or has
+// any name and no rule. The latter counts only if the origin or a row count confirms it.
+func (r *Reader) skipOtherHeader(b []byte) bool {
+	lines := linesDecoder{text: r.text}
+	skipLine := func() {
+		r.text.peek()
+		_, _ = lines.consume(false) // The next read returns the error again.
+	}
+	if len(b) == sniffBytes && len(b)-len(bytes.TrimLeft(b, " ")) >= wideHeaderIndent && !bytes.ContainsAny(b, "{[,;|\t") {
+		if c, ok := r.text.peek(); !ok || c == '{' || c == '[' {
+			return false
+		}
+		skipLine()
+		if c, _ := r.text.peek(); c != '{' && c != '[' {
+			skipLine() // the rule
+		}
+		return true
+	}
+	name, _, ok := cutTitle(b)
+	if ok && !r.opts.describesTable() && psqlColumn().Match(name) && (r.opts.Origin == PostgreSQL || psqlRowCount().Match(b)) {
+		skipLine()
+		return true
+	}
+	return false
 }

@@ -139,7 +139,9 @@ func (r *Reader) chooseJSONDecoder() decoder {
 		r.format = Lines
 	}
 	// A PostgreSQL table may have no rows, so an empty input is not reported as truncated.
-	return &sequenceDecoder{text: w, itemBytesMax: opts.ItemBytesMax, mayEnd: r.format == Lines && len(b) == 0}
+	return &sequenceDecoder{
+		text: w, itemBytesMax: opts.ItemBytesMax, mayEnd: r.format == Lines && len(b) == 0, isRows: r.report.Origin == PostgreSQL,
+	}
 }
 
 // foreignDialects holds the conversion for the documents of each origin. Documents of other origins

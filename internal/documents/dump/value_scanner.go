@@ -120,12 +120,18 @@ func (s *valueScanner) trackBracket(c byte) bool {
 		s.problem = "a value was expected"
 		return false
 	}
-	s.depth--
-	if openIsBrace := s.braceBits[s.depth/64]>>uint(s.depth%64)&1 == 1; openIsBrace != isBrace {
+	if s.inObject() != isBrace {
 		s.problem = "mismatched closing bracket"
 		return false
 	}
+	s.depth--
 	return true
+}
+
+// inObject reports whether the innermost open bracket is a brace.
+func (s *valueScanner) inObject() bool {
+	d := s.depth - 1
+	return d >= 0 && s.braceBits[d/64]>>uint(d%64)&1 == 1
 }
 
 // scanValue returns the length n of the JSON value at the start of the window, without consuming
@@ -135,12 +141,21 @@ func (s *valueScanner) trackBracket(c byte) bool {
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
 func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
-	var scanner valueScanner
+	return wi.scanItem(&itemScanner{}, limit, keep)
+}
+
+// scanItem is like scanValue for the item whose end scanner finds.
+func (wi *window) scanItem(scanner *itemScanner, limit int, keep bool) (n int, tooBig bool, err error) {
 	for {
 		used, done := scanner.scan(wi.buffered()[n:])
 		n += used
 		if scanner.problem != "" {
 			return n, false, &SyntaxError{At: wi.position(n), Msg: scanner.problem}
+		}
+		paused := scanner.needsLookahead
+		if paused {
+			next := wi.lookAhead(n + sniffBytes)[n:]
+			done = scanner.endsBefore(next[:min(len(next), sniffBytes)])
 		}
 		if keep && wi.memory.SpilledBytes()+n > limit {
 			keep, tooBig = false, true
@@ -152,9 +167,12 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 		if done {
 			return n, tooBig, nil
 		}
+		if paused {
+			continue
+		}
 		n = wi.spillIfLarge(n)
 		if !wi.fill() {
-			if scanner.started && scanner.depth == 0 && !scanner.inString { // a number at the end of the text
+			if scanner.mayEndAtEOF() {
 				return n, tooBig, nil
 			}
 			return n, tooBig, errTruncated
