@@ -62,6 +62,14 @@ func TestNext_KeepsIndentedObjectsAroundBadOnes(t *testing.T) {
 	wantRejected(t, "{}\n{\"a\":[", dump.ReadOptions{Origin: dump.PostgreSQL}, "the file is incomplete")
 }
 
+// The nested object ends near the end of the 64 KiB from which the format is detected.
+func TestOpen_LooksPastNestedObjectAtLineStart(t *testing.T) {
+	for size := 1<<16 - 24; size < 1<<16; size++ {
+		nested := `{"b":"` + strings.Repeat("x", size) + `"}`
+		wantDocs(t, "{\"a\":\n"+nested+"\n}", autoDetect, dump.PlainJSON, `{"a":`+nested+`}`)
+	}
+}
+
 func TestNext_ReportsObjectsWithinBadItem(t *testing.T) {
 	wantRejected(t, "[{\"a\":\"x\"y\"},\n{\"a\":1},\n{\"a\":\"x\"y\"}]", autoDetect, "the item includes all objects up to line 3, column 12")
 	if c := readAndCheckResume(t, `[{"a":tru},{"a":1}]`, autoDetect); c.err == nil || strings.Contains(c.err.Error(), "includes") {

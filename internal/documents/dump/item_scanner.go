@@ -80,10 +80,12 @@ func (s *itemScanner) expectsValue() bool {
 	return s.last == ':' || s.last == '[' || s.last == ',' && !s.inObject()
 }
 
-// endsBefore reports whether the item ends before the object at the start of next, which holds the
-// following sniffBytes, or fewer at the end of the text. The object is nested if a comma or a
-// closing bracket follows it. If next does not show that, only an item with bad quotes ends.
-func (s *itemScanner) endsBefore(next []byte) bool {
+// endsBefore reports whether the item ends before the object at the n-th buffered byte of w. The
+// object is nested if a comma or a closing bracket follows it. If the next sniffBytes do not show
+// what follows, only an item with bad quotes ends.
+func (s *itemScanner) endsBefore(w *window, n int) bool {
+	next := w.lookAhead(n + sniffBytes)[n:]
+	next = next[:min(len(next), sniffBytes)]
 	_, rest, complete := cutValue(next)
 	if rest = bytes.TrimLeft(rest, blanks); len(rest) > 0 {
 		s.unclosed = rest[0] != ',' && rest[0] != ']' && rest[0] != '}'

@@ -57,8 +57,11 @@ func sniffObject(w *window) Format {
 	}
 	x := itemScanner{column: w.position(0).Col}
 	n, _ := x.scan(b)
-	if (x.unclosed || x.needsLookahead && x.endsBefore(b[n:])) && !bytes.Contains(bytes.TrimRight(b[:n], blanks), newline) {
-		return Lines
+	if (x.unclosed || x.needsLookahead) && !bytes.Contains(bytes.TrimRight(b[:n], blanks), newline) {
+		if x.unclosed || x.endsBefore(w, n) {
+			return Lines
+		}
+		return Single
 	}
 	if bytes.IndexByte(b[:n], '\n') >= 0 || hasPrefix(bytes.TrimLeft(b[n:], " \t\r"), []byte("{")) {
 		return Single

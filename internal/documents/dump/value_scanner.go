@@ -154,8 +154,7 @@ func (wi *window) scanItem(scanner *itemScanner, limit int, keep bool) (n int, t
 		}
 		paused := scanner.needsLookahead
 		if paused {
-			next := wi.lookAhead(n + sniffBytes)[n:]
-			done = scanner.endsBefore(next[:min(len(next), sniffBytes)])
+			done = scanner.endsBefore(wi, n)
 		}
 		if keep && wi.memory.SpilledBytes()+n > limit {
 			keep, tooBig = false, true
