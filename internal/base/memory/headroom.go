@@ -2,6 +2,7 @@ package memory
 
 import (
 	"context"
+	"errors"
 	"runtime"
 
 	"github.com/rookerydb/rookery/internal/base/retry"
@@ -83,11 +84,14 @@ func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
 			return err
 		}
 		err = a.undoGrowth(n)
-		isOverdue := a.holder.Kind == Request && !a.hasNoTimeout.Load() && pause > requestWaitMax/2
-		if isOverdue || a.HeldBytes() > 0 {
+		hasTimeout := a.holder.Kind == Request && !a.hasNoTimeout.Load()
+		if hasTimeout && pause > requestWaitMax/2 || a.HeldBytes() > 0 {
 			return err
 		}
 		if retry.Sleep(ctx, pause) != nil {
+			if hasTimeout && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+				return err
+			}
 			return context.Cause(ctx)
 		}
 	}

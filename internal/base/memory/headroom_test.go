@@ -1,6 +1,8 @@
 package memory_test
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +36,24 @@ func TestGrow_RespectsMemoryThatNoAccountHolds(t *testing.T) {
 		err := b.Open(memory.Holder{Kind: memory.Job}).Grow(t.Context(), 100<<20)
 		if waited := time.Since(start); err != nil || waited < time.Hour {
 			t.Errorf("a job got %v after %v, want it to wait for an hour", err, waited)
+		}
+	})
+}
+
+func TestGrow_RefusesRequestWhoseDeadlineEndsItsWaitForHeadroom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20})
+		b.SetHeadroom(func(int64) int64 { return 0 })
+		grow := func(kind memory.Kind) error {
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			return b.Open(memory.Holder{Kind: kind}).Grow(ctx, 100<<20)
+		}
+		if err := grow(memory.Request); !memory.IsBusy(err) {
+			t.Errorf("a request got %v, want a BusyError", err)
+		}
+		if err := grow(memory.Job); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a job got %v, want the error of its context", err)
 		}
 	})
 }
