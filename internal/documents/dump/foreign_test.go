@@ -295,6 +295,7 @@ func TestPostgres_ReadsOtherColumns(t *testing.T) {
 	wantRejected(t, "Timing is on.\n row_to_json \n-------------\n "+second+"\n(1 row)\n", autoDetect, `\timing`)
 	wantRejected(t, "Timing is on.\n "+second+"\n\nTime: 0.5 ms\n", autoDetect, `\timing`)
 	wantRejected(t, " name \n------\n a\n(1 row)\n", autoDetect, "a table drawn as text")
+	wantDocs(t, " Sales \n-------\nid,s\n1,a\n", autoDetect, dump.AnyOrigin, first)
 	wantRejected(t, "row_to_json|"+second+"\n", autoDetect, "expanded output")
 	wantDocs(t, quoted(pretty), dump.ReadOptions{HeaderLine: -1}, dump.AnyOrigin, `{"Column1":`+first+`}`)
 	wantDocs(t, `"{""id"":2}",3`, dump.ReadOptions{HeaderLine: -1}, dump.AnyOrigin, `{"Column1":`+second+`,"Column2":3}`)

@@ -39,8 +39,8 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`^HTTP/[\d.]+ \d{3}\b`), "an HTTP response with its headers", "save only the body: run curl without -i"},
 	{regexp.MustCompile(`^-- (MySQL|MariaDB) dump`), "the output of mysqldump", "export each table as CSV"},
 	{
-		regexp.MustCompile(`^([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+| [^\n"]* \r?\n-{3,})\r?\n`), "a table drawn as text",
-		"export the data as CSV; with psql, add --csv",
+		regexp.MustCompile(`^(([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+)\r?\n| [^\n"]* \r?\n-{3,}\r?\n[ (])`),
+		"a table drawn as text", "export the data as CSV; with psql, add --csv",
 	},
 	{
 		regexp.MustCompile(`^Timing is on\.\r?\n( *\w+ *\r?\n(-+\r?\n)?)?\s*[{\[]`), `JSON with the lines of psql's \timing`,
