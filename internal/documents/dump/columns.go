@@ -165,7 +165,7 @@ func (c *Columns) addField(v jsondoc.Value, path []string) error {
 	}
 	if _, ok := c.find(path, &c.next); !ok {
 		if len(c.names) == ColumnsMax {
-			return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
+			return tooManyColumns()
 		}
 		c.add(strings.Clone(formatColumn(path)))
 	}
@@ -257,7 +257,7 @@ func (c *Columns) Names() []string { return c.names }
 // duplicate name, and a *TooLargeError if there are more than ColumnsMax.
 func NewColumns(names ...string) (*Columns, error) {
 	if len(names) > ColumnsMax {
-		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
+		return nil, tooManyColumns()
 	}
 	c := &Columns{}
 	for _, name := range names {
@@ -278,3 +278,5 @@ func NewColumns(names ...string) (*Columns, error) {
 	}
 	return c, nil
 }
+
+func tooManyColumns() error { return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax} }

@@ -385,3 +385,32 @@ func TestTable_KeepsValuesThatResemblePostgreSQL(t *testing.T) {
 	wantTable(t, "a,b\n"+guid+",t\n,f\n", options{}, `{"a":"`+guid+`","b":true} {"b":false}`, "")
 	wantTable(t, "path\tn\nC:\\Users\\new\t\\N\n", options{}, `{"path":"C:\\Users\\new","n":null}`, "")
 }
+
+func TestTable_RejectsTooManyColumnsBeforeEndOfHeader(t *testing.T) {
+	readFirst := func(file io.Reader) error {
+		r, err := dump.Open(file, options{Format: dump.CSV})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		_, err = r.Next()
+		return err
+	}
+	file := strings.NewReader(strings.Repeat("name,", 4<<20) + "\n1\n")
+	if err := readFirst(file); !strings.Contains(errorText(err), "too many columns") {
+		t.Errorf("got %v, want an error for too many columns", err)
+	}
+	if read := file.Size() - int64(file.Len()); read > file.Size()/4 {
+		t.Errorf("%d of %d bytes were read before the refusal", read, file.Size())
+	}
+	// This header is also longer than the sample, but its delimiters are in quotes.
+	for _, delimiter := range []string{",", ", "} {
+		var names []string
+		for i := range dump.ColumnsMax {
+			names = append(names, fmt.Sprintf(`"%sc%d"`, strings.Repeat("word,", 180), i))
+		}
+		if err := readFirst(strings.NewReader(strings.Join(names, delimiter) + "\n1\n")); err != nil {
+			t.Errorf("%d long names, separated by %q: %.200v", len(names), delimiter, err)
+		}
+	}
+}

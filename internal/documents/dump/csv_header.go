@@ -47,6 +47,9 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if d.isSheet {
 		d.layout.width = d.sheetWidth()
 	}
+	if d.isHeaderTooWide() {
+		return nil, tooManyColumns()
+	}
 	at := d.text.position(0)
 	n, tooBig, err := d.measureRow(true)
 	if err != nil {
@@ -61,7 +64,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
 	if d.layout.width = max(d.layout.width, len(d.row.cells)); d.layout.width > ColumnsMax {
-		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
+		return nil, tooManyColumns()
 	}
 	headers := make([]string, d.layout.width)
 	copy(headers, d.layout.declaredNames)
@@ -76,6 +79,20 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		d.text.advance(n)
 	}
 	return d.nameColumns(headers)
+}
+
+// isHeaderTooWide reports whether the header extends beyond the sample, and already has too many
+// cells within it. The rest of such a header need not be read into memory.
+func (d *csvDecoder) isHeaderTooWide() bool {
+	sample, complete := d.sample()
+	scanner := rowScanner{dialect: d.dialect, atCellStart: true}
+	if _, done := scanner.scan(sample); done || complete {
+		return false
+	}
+	dial := d.dialect
+	dial.skipsSpaces = true // Delimiters in a quoted name after a space must not count.
+	d.row.split(sample, dial)
+	return len(d.row.cells) > ColumnsMax
 }
 
 // decodeHeaderCell returns the name in a header cell, without any escaping for spreadsheets. A
