@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { assertAccessible, skipInMainRun, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, intercept, skipInMainRun, Studio, tempDir } from "./browser.mjs";
 
 suite("first use", () => {
   test("an empty server offers a new database or the sample data", async (t) => {
@@ -49,7 +49,7 @@ suite("databases", () => {
     await assertAccessible(page);
     // Mock the size on disk: 5 MiB until the page requests the compaction, and 1 MiB afterward.
     let size = 5 << 20;
-    await page.route(/Shop\/stats/, async (route) => {
+    await intercept(page, /Shop\/stats/, async (route) => {
       const response = await route.fetch();
       const stats = await response.json();
       if (response.ok()) stats.SizeOnDisk.SizeInBytes = size;

@@ -167,6 +167,16 @@ export async function signIn(page, key) {
   await page.getByRole("button", { name: "Sign in", exact: true }).click();
 }
 
+// intercept is page.route for a page that is already open. Chromium can still send a request past a
+// route that it has confirmed, so intercept returns only once a request of the page was intercepted.
+export async function intercept(page, url, handler, options) {
+  await page.route(url, handler, options);
+  await page.route(/\/studio\/\?probe$/, (route) => route.fulfill({ status: 204 }), { times: 1 });
+  await page.evaluate(async () => {
+    while ((await fetch("/studio/?probe", { cache: "no-store" })).status !== 204);
+  });
+}
+
 // assertAccessible checks the current state of the page against WCAG 2.2 AA.
 export async function assertAccessible(page) {
   await page.evaluate(AXE); // the Content Security Policy forbids adding a script element

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { assertAccessible } from "./browser.mjs";
+import { assertAccessible, intercept } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
 import { DB, viewUrl, button, openWithOddData } from "./odd-data.mjs";
 
@@ -72,7 +72,9 @@ test("hints", async (t) => {
       await page.getByText(`hint ${MARKUP}`).waitFor();
       await page.getByText("a warning").waitFor();
     };
-    await page.route(/admin\/(schema-validation\/config|unique-constraints|configuration\/settings)/, (route) => route.fulfill({ json }));
+    await intercept(page, /admin\/(schema-validation\/config|unique-constraints|configuration\/settings)/, (route) =>
+      route.fulfill({ json }),
+    );
     await page.getByLabel("Validate writes").uncheck();
     await button(page, "Save").click();
     await waitForNotes();

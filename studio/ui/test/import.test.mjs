@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
+import { assertAccessibleInBothThemes, intercept, saveScreenshot, Studio } from "./browser.mjs";
 
 test("an import is previewed, and can be resumed", async (t) => {
   const studio = await Studio.open(t);
@@ -60,7 +60,7 @@ test("an import is previewed, and can be resumed", async (t) => {
     // text too.
     await choose(page, "places.csv", `Area,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
     await page.getByRole("button", { name: "Check the whole file" }).waitFor();
-    await page.route(/smuggler\/import.*operationId/, (route) => route.abort("connectionreset"), { times: 1 });
+    await intercept(page, /smuggler\/import.*operationId/, (route) => route.abort("connectionreset"), { times: 1 });
     await start(page);
     await page.getByRole("button", { name: "Resume import" }).click();
     await page.getByRole("article").getByText("12,001 documents").waitFor();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { Server } from "../../../test/e2e/server.mjs";
-import { assertAccessibleInBothThemes, Studio, tempDir } from "./browser.mjs";
+import { assertAccessibleInBothThemes, intercept, Studio, tempDir } from "./browser.mjs";
 import { VIEWS, viewHash, visit } from "./views.mjs";
 
 const openPlayground = (t, ...args) => Studio.open(t, { args: ["--playground", "--RunInMemory=true", ...args] });
@@ -64,7 +64,7 @@ suite("the playground", () => {
   test("repeats a request that exceeded the rate limit", async (t) => {
     const studio = await openPlayground(t);
     const page = await studio.page("#/databases", { expected: isRateLimited });
-    await page.route(/sample-data/, (route) => route.fulfill({ status: 429 }), { times: 1 });
+    await intercept(page, /sample-data/, (route) => route.fulfill({ status: 429 }), { times: 1 });
     await page.getByRole("button", { name: "New sample database" }).click();
     await page.waitForURL(/Northwind2/);
   });

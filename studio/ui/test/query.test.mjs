@@ -5,7 +5,15 @@ import { suite, test } from "node:test";
 
 import { createServer } from "vite";
 
-import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
+import {
+  assertAccessible,
+  assertAccessibleInBothThemes,
+  intercept,
+  skipInMainRun,
+  saveScreenshot,
+  Studio,
+  setEditorText,
+} from "./browser.mjs";
 
 // CORPUS is the directory with the test cases of the server's RQL parser. In each file, a line
 // "====" separates the cases, and a line "----" separates a query from its expected result. Lines
@@ -127,7 +135,7 @@ select date_trunc('month', o.OrderedAt) as Month, s.Name, sum(l.Quantity * l.Pri
     await page.getByText(/^Auto\/\S+ answers this query\.$/).waitFor();
     // Hold the request back, so that the view can be seen while the query is running.
     let releaseRequest;
-    await page.route(/\/queries(\?|$)/, (route) => (releaseRequest = () => route.continue()));
+    await intercept(page, /\/queries(\?|$)/, (route) => (releaseRequest = () => route.continue()));
     await page.keyboard.press("Control+Enter"); // works wherever the focus is
     await page.getByText("Running the query…").waitFor();
     await releaseRequest();

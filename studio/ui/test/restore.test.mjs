@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
 import { button, assertFitsPhone, heading, putNote, loadNoteText, isRejectedRequest } from "./backups.mjs";
-import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, intercept, skipInMainRun, saveScreenshot, Studio, tempDir } from "./browser.mjs";
 
 test("a first backup passes its drill, and restores a point in time, a document and a collection", skipInMainRun, async (t) => {
   const folder = tempDir(t);
@@ -147,8 +147,8 @@ test("the timeline selects restore points by mouse, keyboard and text, but never
   };
   const studio = await Studio.open(t);
   const page = await studio.page("#/restore", { expected: isRejectedRequest });
-  await page.route("**/admin/restore/points", (route) => route.fulfill({ json: { Location: "/b", Databases: [Shop], Problems: [] } }));
-  await page.route("**/admin/restore/database", (route) => route.fulfill({ status: 400, json: { Message: "made up" } }));
+  await intercept(page, "**/admin/restore/points", (route) => route.fulfill({ json: { Location: "/b", Databases: [Shop], Problems: [] } }));
+  await intercept(page, "**/admin/restore/database", (route) => route.fulfill({ status: 400, json: { Message: "made up" } }));
   await page.getByLabel("Path on the server").fill("/b");
   await page.keyboard.press("Enter");
   const lane = page.getByRole("slider");

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { freePort } from "../../../test/e2e/recorder.mjs";
-import { assertAccessible, isForbidden, signIn, Studio, tempDir, setEditorText } from "./browser.mjs";
+import { assertAccessible, intercept, isForbidden, signIn, Studio, tempDir, setEditorText } from "./browser.mjs";
 
 suite("sessions", () => {
   test("the sign-in page shows errors, and does not store the key", async (t) => {
@@ -47,7 +47,8 @@ suite("sessions", () => {
     // Simulate a session that expires just as the document is saved, by deleting the cookie and
     // sending the write without it. That write must not be retried automatically after the next
     // sign-in.
-    await page.route(
+    await intercept(
+      page,
       (url) => url.pathname.endsWith("/docs"),
       async (route) => {
         if (route.request().method() !== "PUT") return route.continue();
