@@ -91,7 +91,7 @@ func (a *Account) wait(ctx context.Context, w *waiter) error {
 	var timeout <-chan time.Time
 	if a.holder.Kind == Replication {
 		overdue = time.After(overdrawAfter)
-	} else if a.holder.Kind == Request && !a.hasNoTimeout.Load() {
+	} else if a.hasTimeout() {
 		timeout = time.After(requestWaitMax)
 	}
 	for {
@@ -246,6 +246,8 @@ func (a *Account) EstimateMax() int64 {
 	}
 	return min(a.pool.chargeBytesMax, a.pool.accountBytesMax)
 }
+
+func (a *Account) hasTimeout() bool { return a.holder.Kind == Request && !a.hasNoTimeout.Load() }
 
 // DisableTimeout makes a request wait for memory until its context ends, as a job does.
 func (a *Account) DisableTimeout() {

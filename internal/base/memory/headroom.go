@@ -84,12 +84,11 @@ func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
 			return err
 		}
 		err = a.undoGrowth(n)
-		hasTimeout := a.holder.Kind == Request && !a.hasNoTimeout.Load()
-		if hasTimeout && pause > requestWaitMax/2 || a.HeldBytes() > 0 {
+		if a.hasTimeout() && pause > requestWaitMax/2 || a.HeldBytes() > 0 {
 			return err
 		}
 		if retry.Sleep(ctx, pause) != nil {
-			if hasTimeout && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+			if a.hasTimeout() && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 				return err
 			}
 			return context.Cause(ctx)
