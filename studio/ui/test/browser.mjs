@@ -167,8 +167,8 @@ export async function signIn(page, key) {
   await page.getByRole("button", { name: "Sign in", exact: true }).click();
 }
 
-// intercept is page.route for a page that is already open. Chromium can still send a request past a
-// route that it has confirmed, so intercept returns only once a request of the page was intercepted.
+// intercept is page.route for a page that is already open. Under load, a request was seen to bypass a
+// route that had just been set, so intercept returns only once a request of the page was intercepted.
 export async function intercept(page, url, handler, options) {
   await page.route(url, handler, options);
   await page.route(/\/studio\/\?probe$/, (route) => route.fulfill({ status: 204 }), { times: 1 });
