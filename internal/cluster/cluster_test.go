@@ -166,7 +166,7 @@ func TestTransaction_PlannedBytesMatchEncoding(t *testing.T) {
 	t.Parallel()
 	plain := values.Transaction{Documents: []values.DocumentWrite{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
 	planned := values.Transaction{Documents: []values.DocumentWrite{
-		{ID: "a", SoleReplica: "AB"}, {ID: "b", Version: json.RawMessage(`{"N":1}`)}, {ID: "c"},
+		{ID: "a", SoleReplica: "AB"}, {ID: "b", Version: json.RawMessage(`{"N":1}`)}, {ID: "c", Serial: true},
 	}}
 	if got, want := planned.PlannedBytes(), len(state.MustMarshal(planned))-len(state.MustMarshal(plain)); got != want {
 		t.Errorf("PlannedBytes() = %d, want %d", got, want)

@@ -70,10 +70,13 @@ type DocumentWrite struct {
 	Version json.RawMessage `json:",omitempty"`
 }
 
-// PlannedBytes returns the encoded size of the fields SoleReplica and Version. The proposer adds
-// them, and they depend on the cluster and not on the request.
+// PlannedBytes returns the encoded size of the fields Serial, SoleReplica and Version. The proposer
+// adds them, and they depend on the cluster and not on the request.
 func (c Transaction) PlannedBytes() (n int) {
 	for i := range c.Documents {
+		if c.Documents[i].Serial {
+			n += len(`,"Serial":true`)
+		}
 		if tag := c.Documents[i].SoleReplica; tag != "" {
 			n += len(`,"SoleReplica":""`) + len(tag)
 		}
