@@ -125,6 +125,24 @@ func TestPlayground(t *testing.T) {
 	n.runAll(t)
 }
 
+// The bodies that a playground receives before its time limit starts must not use up its memory.
+func TestPlayground_ServesConcurrentLargeBodies(t *testing.T) {
+	n := newNode(t, *binaryFlag)
+	n.settings = []string{"--Playground.Enabled=true", "--Playground.MaxBodySizeInKb=16384", "--Memory.LimitInMb=96"}
+	n.start()
+	body := fmt.Sprintf(`{"Text":%q}`, strings.Repeat("a", 4<<20))
+	var group sync.WaitGroup
+	for i := range 12 {
+		group.Go(func() {
+			r := n.send(t.Context(), request{target: fmt.Sprint("PUT /databases/Northwind/docs?id=d", i), body: body})
+			if r.status != http.StatusCreated {
+				t.Errorf("got %s, want 201", r)
+			}
+		})
+	}
+	group.Wait()
+}
+
 func (n *node) runAll(t *testing.T) {
 	t.Helper()
 	n.start()

@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/playground"
@@ -45,7 +47,11 @@ func (h *Handler) dispatchWithLimits(r *web.Request) error {
 	if err := playground.CheckRoute(rt.Method, rt.Path); err != nil && !h.isPlaygroundScraper(r) {
 		return err
 	}
-	if err := limitBody(p, r); err != nil {
+	transfer := r.Budget.Open(memory.Holder{Kind: memory.Transfer, Name: rt.Name})
+	defer transfer.Close()
+	spool := backpressure.NewSpool(transfer)
+	defer spool.Reset()
+	if err := limitBody(p, r, spool); err != nil {
 		return err
 	}
 	return h.dispatchWithDeadline(r, playground.RunOptions{NoTimeout: resource == playground.WebSocket})
@@ -72,8 +78,9 @@ func (h *Handler) dispatchWithDeadline(r *web.Request, o playground.RunOptions) 
 }
 
 // limitBody replaces the body of r with a decompressed one of limited size. The limit thus also
-// holds for handlers that stream their body, such as bulk inserts and attachments.
-func limitBody(p *playground.Playground, r *web.Request) error {
+// holds for handlers that stream their body, such as bulk inserts and attachments. The new body may
+// read from spool.
+func limitBody(p *playground.Playground, r *web.Request, spool *backpressure.Spool) error {
 	if r.Body == nil || r.ContentLength == 0 {
 		return nil
 	}
@@ -93,18 +100,19 @@ func limitBody(p *playground.Playground, r *web.Request) error {
 	if r.Route.Path == "/databases/{db}/bulk_insert" {
 		return nil
 	}
-	body, err := io.ReadAll(r.Body)
-	if err != nil {
+	if _, err := io.Copy(spool, r.Body); err != nil {
 		return err
 	}
-	if r.Route.Method == http.MethodPut && r.Route.Path == "/admin/databases" {
-		if body, err = playground.CheckRecord(body); err != nil {
-			return err
-		}
+	r.Body, r.ContentLength = spool.Reader(), spool.Size()
+	if r.Route.Method != http.MethodPut || r.Route.Path != "/admin/databases" {
+		return nil
 	}
-	r.Body = bytes.NewReader(body)
-	r.ContentLength = int64(len(body))
-	return nil
+	record, err := io.ReadAll(r.Body)
+	if err == nil {
+		record, err = playground.CheckRecord(record)
+	}
+	r.Body, r.ContentLength = bytes.NewReader(record), int64(len(record))
+	return err
 }
 
 // checkInnerEncodings rejects a multi_get with compressed inner requests in a playground, because

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
@@ -111,7 +112,7 @@ func (p *Playground) Run(ctx context.Context, o RunOptions, work func(context.Co
 	})()
 	if limit := p.limits.QueryTimeMax; !o.NoTimeout {
 		timer := time.AfterFunc(limit, func() {
-			cancel(fault.Errorf(fault.Timeout, "stopped after %v, the playground's time limit", limit))
+			cancel(timeLimitError{fault.Errorf(fault.Timeout, "stopped after %v, the playground's time limit", limit)})
 		})
 		defer timer.Stop()
 	}
@@ -119,11 +120,18 @@ func (p *Playground) Run(ctx context.Context, o RunOptions, work func(context.Co
 		defer interruptAfterCancel(workCtx, o.Interrupt)()
 	}
 	err := work(workCtx)
-	if err != nil && workCtx.Err() != nil && ctx.Err() == nil {
+	if err != nil && workCtx.Err() != nil && ctx.Err() == nil && !memory.IsBusy(err) {
 		return context.Cause(workCtx)
 	}
 	return err
 }
+
+// timeLimitError ends work at the time limit. It counts as a deadline, so that a request that is still
+// waiting for memory is refused as busy.
+type timeLimitError struct{ error }
+
+func (e timeLimitError) Unwrap() error      { return e.error }
+func (timeLimitError) Is(target error) bool { return target == context.DeadlineExceeded }
 
 // interruptAfterCancel calls interrupt when ctx has been done for interruptDelay, unless stop is
 // called first.
