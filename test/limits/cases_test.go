@@ -107,6 +107,16 @@ func importCases() []testCase {
 			text: part("importOptions", `{"TransformScript":"this.T = 'a'.repeat(12e6)"}`) + part("file", "{\"N\":1}\n{\"N\":2}") + "--b--",
 		},
 		{name: "import columns", target: target + "&format=csv", body: list("", "c#", "\n1\n"), mayBeRefused: true},
+		{name: "import a long column name", target: target + "&format=csv", body: random("a,", "\n1,2\n"), mayBeRefused: true, isInvalid: true},
+		{name: "import a line of text", target: target, body: random("", ""), mayBeRefused: true, isInvalid: true},
+		{
+			name: "import nested columns", target: target + "&format=csv", mayBeRefused: true,
+			text: list("", "c#"+strings.Repeat(".a", 100), "\n1\n")(800 << 10),
+		},
+		{
+			name: "import columns of arrays", target: target + "&format=csv", mayBeRefused: true,
+			text: list("", strings.Repeat("c", 1000)+"#"+strings.Repeat("[0]", 50), "\n1\n")(800 << 10),
+		},
 		{name: "export large", database: "large", target: "GET smuggler/export"},
 		{name: "export attachments", database: "attached", target: "GET smuggler/export"},
 		{name: "export wide", database: "wide", target: "POST smuggler/export", text: "{}"},

@@ -43,7 +43,7 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax-1 {
 			return nil, err
 		}
-		if err != nil || !exact && header[0] != '\'' && !strings.Contains(header, ".'") && prosePattern.MatchString(header) {
+		if err != nil || !exact && len(names) > 1 && header[0] != '\'' && !strings.Contains(header, ".'") && prosePattern.MatchString(header) {
 			names = []string{header}
 		}
 		for _, name := range names {
@@ -122,7 +122,7 @@ func pathText(path []pathStep) string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
-		if needsSingleQuotes(s.name, i == 0) || indexPattern.MatchString(s.name) {
+		if needsSingleQuotes(s.name, i == 0) || strings.HasSuffix(s.name, "]") && indexPattern.MatchString(s.name) {
 			b.WriteString("'" + strings.ReplaceAll(s.name, "'", "''") + "'")
 		} else {
 			b.WriteString(s.name)

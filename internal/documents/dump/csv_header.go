@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
@@ -58,11 +59,15 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if tooBig {
 		return nil, &SyntaxError{At: at, Msg: "the header exceeds the maximum item size"}
 	}
+	if err := d.text.memory.ReserveItem(transientHeaderCopies * int64(n)); err != nil {
+		return nil, err
+	}
 	text := d.text.buffered()[:n]
 	d.skipsSpaces = !d.copyEscapes && hasSpaceAfterDelimiters(text, d.delimiter)
 	if reason := d.row.split(text, d.dialect); reason != "" {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
+	d.row.dropSurplusPadding()
 	if d.layout.width = max(d.layout.width, len(d.row.cells)); d.layout.width > ColumnsMax {
 		return nil, tooManyColumns()
 	}
@@ -70,6 +75,9 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	copy(headers, d.layout.declaredNames)
 	d.layout.formulasEscaped = d.text.encoding.hasBOM
 	if d.layout.headerLine == 0 {
+		if err := d.text.memory.AdjustBuffers(columnBytes(d.row.cells)); err != nil {
+			return nil, err
+		}
 		d.layout.headerLine, d.layout.quotedHeader = at.Line, !d.isSheet && !slices.Contains(d.row.quoted, false)
 		for i, text := range d.row.cells {
 			if headers[i] = d.decodeHeaderCell(text); !utf8.ValidString(headers[i]) {
@@ -78,7 +86,26 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		}
 		d.text.advance(n)
 	}
+	d.row = row{} // The cells would keep a long header in memory.
 	return d.nameColumns(headers)
+}
+
+// transientHeaderCopies is the number of temporary copies of the header that are live at once.
+const transientHeaderCopies = 2
+
+// columnBytes estimates the memory of the columns and fields that the cells of a header define.
+func columnBytes(cells [][]byte) (n int64) {
+	const (
+		nameCopies = 3   // the header, the path and the JSON key
+		stepBytes  = 640 // a fieldNode with its map, and the steps of its paths
+	)
+	for _, text := range cells {
+		// findArrays copies the path once for each index.
+		indexes := min(bytes.Count(text, []byte("[")), jsondoc.DepthMax)
+		steps := 1 + min(bytes.Count(text, []byte("."))+indexes, jsondoc.DepthMax)
+		n += int64(len(text))*int64(nameCopies+indexes) + int64(steps)*stepBytes
+	}
+	return n
 }
 
 // isHeaderTooWide reports whether the header extends beyond the sample, and already has too many
@@ -92,6 +119,7 @@ func (d *csvDecoder) isHeaderTooWide() bool {
 	dial := d.dialect
 	dial.skipsSpaces = true // Delimiters in a quoted name after a space must not count.
 	d.row.split(sample, dial)
+	d.row.dropSurplusPadding()
 	return len(d.row.cells) > ColumnsMax
 }
 

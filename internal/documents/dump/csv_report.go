@@ -48,7 +48,7 @@ func (d *csvDecoder) describe(report *Report) {
 		if c.duplicateHeader != "" {
 			warnings = append(warnings,
 				fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)",
-					quote(c.duplicateHeader), c.index+1, c.name))
+					quote(c.duplicateHeader), c.index+1, truncateName(c.name)))
 		}
 		if warning := d.columnWarning(c, column.Suggested); warning != "" {
 			warnings = append(warnings, prefix+warning)
@@ -59,6 +59,15 @@ func (d *csvDecoder) describe(report *Report) {
 	skipped := d.describeSkippedLines()
 	report.LeftOut = append(report.LeftOut, skipped...)
 	report.Warnings = slices.Concat(report.Warnings, skipped, fileWarnings, truncateMessages(warnings))
+}
+
+// truncateName shortens a very long name for the report, which outlives the memory of the import.
+func truncateName(name string) string {
+	const bytesMax = 1 << 10
+	if len(name) <= bytesMax {
+		return name
+	}
+	return strings.ToValidUTF8(name[:bytesMax], "") + "…"
 }
 
 // isPadding reports whether a column exists only because of a surplus delimiter.
@@ -102,6 +111,10 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	case layout.firstRowLooksLikeData:
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", layout.headerLine)
 	}
+	if layout.ruleLine > max(layout.headerLine, 0) {
+		warn("line %d looks like a horizontal rule, and was imported as a row: if it underlines a title, set the header line; "+
+			"if psql wrote the file, add --csv", layout.ruleLine)
+	}
 	if short := d.rowStats.shortRows; short.count > 0 && !d.isSheet {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in "+
 			"line %d): check that no cell is missing in the middle",
@@ -119,7 +132,8 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 func (d *csvDecoder) describeColumn(c *column) Column {
 	stats := &c.stats
 	described := Column{
-		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.distinctCells), Empty: stats.emptyCells, Misfits: stats.misfits.count,
+		Header: truncateName(c.header), Name: truncateName(c.name), Type: c.conversion.typ,
+		Samples: slices.Clip(stats.distinctCells), Empty: stats.emptyCells, Misfits: stats.misfits.count,
 		Suggested: d.chooseConversion(c, stats.kinds).typ,
 	}
 	switch {

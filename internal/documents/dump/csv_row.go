@@ -120,6 +120,14 @@ func (r *row) split(text []byte, dial dialect) string {
 	}
 }
 
+// dropSurplusPadding removes the cells beyond ColumnsMax if all of them are empty. A spreadsheet
+// writes thousands of such cells if a whole row has a format.
+func (r *row) dropSurplusPadding() {
+	if len(r.cells) > ColumnsMax && len(r.cells[ColumnsMax]) == 0 {
+		r.cells, r.quoted = r.cells[:ColumnsMax], r.quoted[:ColumnsMax]
+	}
+}
+
 // resetBuffer returns an empty slice with capacity for n bytes, so that appending them does not
 // reallocate. It reuses b, unless b is too small or is oversized after a huge row.
 func resetBuffer(b []byte, n int) []byte {

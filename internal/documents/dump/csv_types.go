@@ -248,10 +248,14 @@ var (
 	wordStart         = regexp.MustCompile(`([a-z])([A-Z])`)
 )
 
+// codeNameBytesMax is how much of the end of a name minCodeLength examines.
+const codeNameBytesMax = 128
+
 // minCodeLength returns the length from which integers in a column of this name are treated as
 // codes, or 0 if they never are. The two strings are examples of the shortest postal code and the
 // shortest phone number that count.
 func minCodeLength(name string) int {
+	name = name[max(len(name)-codeNameBytesMax, 0):]
 	words := bytes.ToLower(bytes.TrimRight(wordStart.ReplaceAll([]byte(name), []byte("$1 $2")), ".'"))
 	switch {
 	case postalName.Match(words):
