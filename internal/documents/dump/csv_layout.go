@@ -2,9 +2,12 @@ package dump
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
@@ -15,6 +18,7 @@ type tableLayout struct {
 	headerLine            int64  // from 1; -1 if there is no header; otherwise 0 until readHeader sets it
 	title                 string // the first line that was skipped above the header
 	firstRowLooksLikeData bool   // the row that would be the header looks like data
+	ruleLine              int64  // the line of a horizontal rule near the start of the file, or 0
 	width                 int    // number of cells in the header
 
 	// the header starts with @id and @collection, as in a Rookery export with all columns; see
@@ -44,6 +48,8 @@ type rowShape struct {
 	nonEmptyCells    int
 	kinds            []cell.Kinds // kind of each cell; 0 for an empty one
 	looksLikeTitle   bool         // the first cell has a space, ":", "#" or "`", like a sentence or a comment
+	isQuoted         bool         // every cell is in quotes
+	isAfterRule      bool         // the line above is a horizontal rule
 	integersAreYears bool         // all integers in the row could be years
 }
 
@@ -65,10 +71,7 @@ func (d *csvDecoder) findLayout() error {
 		}
 		d.text.advance(len(b))
 	}
-	sample, reachesEOF := d.sample()
-	if len(sample) > windowBytes {
-		sample, reachesEOF = sample[:windowBytes], false
-	}
+	sample, reachesEOF := d.layoutSample()
 	if d.delimiter == 0 {
 		d.delimiter = d.findDelimiter(sample, reachesEOF)
 	}
@@ -78,6 +81,9 @@ func (d *csvDecoder) findLayout() error {
 	}
 	d.copyEscapes = d.isCopyText(sample)
 	shapes := d.rowShapes(d.dialect, sample, reachesEOF)
+	if found := ruleNearStart().Find(sample[:min(len(sample), sniffBytes)]); found != nil && !d.isSheet {
+		d.layout.ruleLine = d.text.line + int64(bytes.Count(found, newline)) - 1
+	}
 	if header := d.findHeader(shapes); header > 0 {
 		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
 		d.layout.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
@@ -94,6 +100,35 @@ func (d *csvDecoder) findLayout() error {
 	}
 	return nil
 }
+
+// layoutSample returns the text from which the layout is detected. That is the start of the sample,
+// or all of it if the start has few lines, which may all be a title.
+func (d *csvDecoder) layoutSample() (sample []byte, reachesEOF bool) {
+	sample, reachesEOF = d.sample()
+	if len(sample) <= windowBytes {
+		return sample, reachesEOF
+	}
+	start := sample[:windowBytes]
+	if bytes.Count(start, newline) >= titleRowsMax+2 {
+		return start, false
+	}
+	shapes := d.rowShapes(dialect{delimiter: cmp.Or(d.delimiter, d.findDelimiter(start, false))}, start, false)
+	for i := 1; i < len(shapes); i++ {
+		if n := shapes[i].nonEmptyCells; n > 1 && n == shapes[i-1].nonEmptyCells { // a header and a row
+			return start, false
+		}
+	}
+	return sample, reachesEOF
+}
+
+// rule matches a horizontal rule, which underlines a title or the header of a table drawn as text.
+const rule = `[-=─┼+ ]*[-=─]{3}[-=─┼+ ]*`
+
+var (
+	ruleCell = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + rule + `$`) })
+	// ruleNearStart matches up to three lines without quotes, and a rule below them.
+	ruleNearStart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:[^\n"]*\n){1,3}?` + rule + `\r?\n`) })
+)
 
 // hasExactHeader reports whether a file starts with the columns @id and @collection, as an export
 // with all columns does.
@@ -141,12 +176,18 @@ func hasBareBackslash(text []byte) bool {
 }
 
 // rowShapes returns the shapes of the first layoutRows rows of the sample. reachesEOF is true if
-// the sample extends to the end of the file.
+// the sample extends to the end of the file. It omits horizontal rules below the first row.
 func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []rowShape {
 	var result []rowShape
+	var ruleLine int64
 	for r := range dial.rows(sample, d.text.line, reachesEOF) {
 		s := rowShape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), integersAreYears: true}
 		s.nonEmptyCells, _ = r.countNonEmptyCells()
+		if len(result) > 0 && s.nonEmptyCells == 1 && !r.quoted[0] && ruleCell().Match(r.cells[0]) {
+			ruleLine = r.line
+			continue
+		}
+		s.isQuoted, s.isAfterRule = !slices.Contains(r.quoted, false), ruleLine > 0 && r.line == ruleLine+1
 		s.looksLikeTitle = bytes.ContainsAny(bytes.TrimSpace(r.cells[0]), " :#`")
 		for i, text := range r.cells {
 			switch text = cell.Trim(text); {
@@ -169,8 +210,9 @@ func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []r
 
 // findDelimiter detects the delimiter. A candidate qualifies if it splits the header into several
 // cells, and at least half of the rows below into the same number. The most frequent candidate of
-// the first line wins if it qualifies with that line as the header. Otherwise the qualifying
-// candidate with the widest header wins, or the most frequent one if none qualifies.
+// the first line wins if it qualifies with that line as the header, unless the next row is set apart
+// and lacks it. Otherwise the qualifying candidate with the widest header wins, or the most frequent
+// one if none qualifies.
 func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 	mostFrequent := mostFrequentDelimiter(sample)
 	best, bestWidth := mostFrequent, 1
@@ -189,7 +231,8 @@ func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 		if width <= bestWidth || 2*sameWidth < len(shapes)-header-1 {
 			continue
 		}
-		if best, bestWidth = c, width; c == mostFrequent && header == 0 {
+		mayBeTitle := len(shapes) > 1 && shapes[1].line > shapes[0].line+1 && len(shapes[1].kinds) == 1
+		if best, bestWidth = c, width; c == mostFrequent && header == 0 && !mayBeTitle {
 			break
 		}
 	}
@@ -228,11 +271,11 @@ const valueKinds = cell.JSONNumbers | cell.FormattedNumbers | cell.LeadingZero |
 // with a few sparse rows, such as a title, followed by a full row of words. A later row is taken as
 // the header if all of these hold:
 //   - It has more filled cells than any row above, and at least twice as many unless a blank line
-//     precedes it.
+//     or an underlined title precedes it.
 //   - It has no values, such as numbers or dates. Years are allowed after a blank line or a title.
 //   - It has more than half as many filled cells as the fullest row below.
 //   - A blank line precedes it, or the rows above have one cell each and include a title, or the
-//     rows below have values.
+//     rows below have values, or it is in quotes below an underlined title.
 func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	if d.opts.HeaderLine != 0 {
 		return 0
@@ -241,8 +284,9 @@ func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
 		above, s := shapes[i-1], shapes[i]
 		filledAboveMax, hasTitle = max(filledAboveMax, above.nonEmptyCells), hasTitle || above.looksLikeTitle
-		afterBlankLine := s.line > above.line+1
-		if s.nonEmptyCells < 2 || s.nonEmptyCells <= filledAboveMax || 2*filledAboveMax > s.nonEmptyCells && !afterBlankLine {
+		afterBlankLine := s.line > above.line+1 && !s.isAfterRule
+		afterUnderlinedTitle := s.isAfterRule && len(above.kinds) < len(s.kinds)
+		if s.nonEmptyCells < 2 || s.nonEmptyCells <= filledAboveMax || 2*filledAboveMax > s.nonEmptyCells && !afterBlankLine && !afterUnderlinedTitle {
 			continue
 		}
 		var candidate, below kindSummary
@@ -255,7 +299,8 @@ func (d *csvDecoder) findHeader(shapes []rowShape) int {
 		if s.integersAreYears && (afterBlankLine || hasTitle) {
 			candidate.all &^= cell.Integer
 		}
-		if !candidate.all.Has(valueKinds) && 2*s.nonEmptyCells > filledBelowMax && (afterBlankLine || hasTitle && filledAboveMax == 1 || below.all.Has(valueKinds)) {
+		isSetApart := afterBlankLine || hasTitle && filledAboveMax == 1 || afterUnderlinedTitle && s.isQuoted
+		if !candidate.all.Has(valueKinds) && 2*s.nonEmptyCells > filledBelowMax && (isSetApart || below.all.Has(valueKinds)) {
 			return i
 		}
 	}

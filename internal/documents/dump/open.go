@@ -194,7 +194,8 @@ func (r *Reader) initDecoder() error {
 	case CSV:
 		r.csv = newCSVDecoder(r.text, &r.opts)
 		r.decoder, r.converter = r.csv, r.csvConverter()
-		if err := rejectOtherFormats(r.text); err != nil {
+		// The lines above a header that the user has set may contain anything.
+		if err := rejectOtherFormats(r.text); err != nil && r.opts.HeaderLine <= 1 {
 			return err
 		}
 	default:

@@ -9,6 +9,7 @@ import (
 
 const (
 	hintSaveAsCSV = `open it in your spreadsheet program, save each sheet as "CSV UTF-8", and import those files`
+	hintTextTable = "export the data as CSV; with psql, add --csv; if the first lines are a title, set the header line"
 	hintCopyCSV   = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
 )
 
@@ -36,11 +37,22 @@ var otherFormats = []struct {
 		regexp.MustCompile(`^((//|\x60{3})[^\n]*\n\s*)+[{\[]\s*["{]`), "JSON preceded by a comment or a code fence",
 		"remove the lines around the JSON",
 	},
+	{
+		regexp.MustCompile(`^\s*"[^"\n]+": [^\n]*[,{\[]\r?\n\s*("[^"\n]+": |\{\r?\n)`), "JSON without its opening brace",
+		"check that the start of the file was copied",
+	},
 	{regexp.MustCompile(`^HTTP/[\d.]+ \d{3}\b`), "an HTTP response with its headers", "save only the body: run curl without -i"},
 	{regexp.MustCompile(`^-- (MySQL|MariaDB) dump`), "the output of mysqldump", "export each table as CSV"},
 	{
-		regexp.MustCompile(`^(([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+)\r?\n| [^\n"]* \r?\n-{3,}\r?\n[ (])`),
-		"a table drawn as text", "export the data as CSV; with psql, add --csv",
+		regexp.MustCompile(`^([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+)\r?\n`), "a table drawn as text", hintTextTable,
+	},
+	{
+		// psql's table with one column. Without a row count, a delimiter suggests CSV below a title.
+		regexp.MustCompile(`^ [^\n"]* \r?\n-{3,}\r?\n( [^\n,;\t]*\n|\s*$|( [^\n]*\n)*\(\d+ )`), "a table drawn as text", hintTextTable,
+	},
+	{
+		// psql's table with several columns, in any line style, below a title or an echoed query
+		regexp.MustCompile(`^([^\n]*\n){0,4} [^\n"]* [|│] [^\n"]*\n((-+\+)+-+|(─+┼)+─+)\r?\n`), "a table drawn as text", hintTextTable,
 	},
 	{
 		regexp.MustCompile(`^Timing is on\.\r?\n( *\w+ *\r?\n(-+\r?\n)?)?\s*[{\[]`), `JSON with the lines of psql's \timing`,
