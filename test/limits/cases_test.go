@@ -225,6 +225,7 @@ func updateCases() []testCase {
 func backgroundCases() []testCase {
 	const index = `{"Name":"Lines","Maps":["from l in docs.Logs from line in l.Lines select new { line }"]}`
 	return []testCase{
+		{name: "background hints", database: "large", target: "POST queries", text: `{"Query":"from Logs where id() = 'none' select Missing$client"}`},
 		{name: "background search", database: "large", target: "POST queries", text: `{"Query":"from Logs where search(Lines, 'started')","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:09:00"}`},
 		{name: "background index", database: "large", target: "PUT admin/indexes", text: `{"Indexes":[` + index + `]}`},
 		{name: "background index as a test", database: "large", target: "POST indexes/test", text: `{"Definition":` + index + `}`, mayBeRefused: true},

@@ -38,6 +38,10 @@ type testDatabase struct {
 func (db *testDatabase) View(fn func(tx *storage.ReadTx) error) error { return db.env.View(fn) }
 func (db *testDatabase) Store() *bundle.Store                         { return db.store }
 
+func (db *testDatabase) ViewContext(_ context.Context, fn func(*storage.ReadTx) error) error {
+	return db.View(fn)
+}
+
 // WriteOutput stores the documents, wakes all indexes, and signals outputWrites.
 func (db *testDatabase) WriteOutput(_ context.Context, docs []index.OutputDocument) error {
 	err := db.env.Update(func(tx *storage.WriteTx) (err error) {

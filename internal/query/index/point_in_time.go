@@ -163,4 +163,9 @@ func (d fixedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 	return fn(tx)
 }
 
+// ViewContext ignores the context, because the snapshot has the Reserver of its owner.
+func (d fixedDocuments) ViewContext(_ context.Context, fn func(tx *storage.ReadTx) error) error {
+	return d.View(fn)
+}
+
 func (d fixedDocuments) Store() *bundle.Store { return d.store }

@@ -32,6 +32,8 @@ import (
 type DocumentSource interface {
 	// View runs fn on a snapshot.
 	View(fn func(tx *storage.ReadTx) error) error
+	// ViewContext is like View, but reserves the memory for large documents from the account in ctx.
+	ViewContext(ctx context.Context, fn func(tx *storage.ReadTx) error) error
 	// Store returns the store that reads documents from such a snapshot.
 	Store() *bundle.Store
 }
@@ -169,7 +171,7 @@ func Open(o Options) *Set {
 	slots := min(coreCount, int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
 	s.budget = pacing.NewBudget(slots, coreCount-1, min(txBytesMax, sharedBytesMax))
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
+	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.ViewContext)
 	s.list.Store(&indexList{})
 	s.SetIntegerDivision(o.Defaults.IntegerDivision)
 	s.maintenance.Go(s.runMaintenance)

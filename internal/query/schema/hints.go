@@ -126,7 +126,7 @@ func (p *Presence) computeHints(
 	ctx context.Context, source Source, queryFields QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {
 	entry := cachedHints{period: period}
-	err := p.withCollection(source, func(c Collection) (err error) {
+	err := p.withCollection(ctx, source, func(c Collection) (err error) {
 		entry.state, err = c.currentState()
 		if isFresh = isFresh && entry.state == cached.state; err == nil && !isFresh && entry.state.Documents == 0 {
 			entry.hints, err = collectionHints(c)

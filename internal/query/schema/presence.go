@@ -15,7 +15,7 @@ import (
 // belongs to one open database and is safe for concurrent use.
 type Presence struct {
 	store *docstore.Store
-	view  func(func(*storage.ReadTx) error) error
+	view  func(context.Context, func(*storage.ReadTx) error) error
 
 	mu        sync.RWMutex
 	fields    map[fieldKey]*fieldState
@@ -24,8 +24,8 @@ type Presence struct {
 }
 
 // NewPresence returns an empty Presence. view must run its argument on the latest snapshot of
-// store.
-func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) error) *Presence {
+// store, and reserve the memory for large documents from the account in its context.
+func NewPresence(store *docstore.Store, view func(context.Context, func(*storage.ReadTx) error) error) *Presence {
 	return &Presence{
 		store: store, view: view,
 		fields: map[fieldKey]*fieldState{}, profiles: map[string]*profileSlot{}, hintCache: map[uint64]cachedHints{},
@@ -55,11 +55,12 @@ type fieldState struct {
 // higher etag, so once no document up to absentUpToEtag has the field, that remains true in all
 // later snapshots.
 type scan struct {
-	absentUpToEtag  int64           // no document up to this etag has the field
-	matchEtag       int64           // etag of a document that had the field; 0 if none is known
-	probed          bool            // a sample of the collection has been searched, without finding the field
-	lastAbsentState CollectionState // the last collection state in which no document had the field
-	documentsRead   int64           // total number of documents examined
+	absentUpToEtag   int64           // no document up to this etag has the field
+	matchEtag        int64           // etag of a document that had the field; 0 if none is known
+	probed           bool            // a sample of the collection has been searched, without finding the field
+	lastAbsentState  CollectionState // the last collection state in which no document had the field
+	lastPresentState CollectionState // the last collection state in which probe found the field
+	documentsRead    int64           // total number of documents examined
 }
 
 // CollectionState identifies a version of a collection. Every change alters one of the two numbers:
@@ -76,8 +77,8 @@ const (
 )
 
 // IsEmpty reports whether source has no documents.
-func (p *Presence) IsEmpty(source Source) (empty bool, err error) {
-	err = p.withCollection(source, func(c Collection) error {
+func (p *Presence) IsEmpty(ctx context.Context, source Source) (empty bool, err error) {
+	err = p.withCollection(ctx, source, func(c Collection) error {
 		documents, _, err := c.stats()
 		empty = documents == 0
 		return err
@@ -98,11 +99,11 @@ func (p *Presence) IsAbsent(ctx context.Context, source Source, path string) (mi
 }
 
 // withCollection runs fn on the collection of source, in a transaction that only fn uses.
-func (p *Presence) withCollection(source Source, fn func(Collection) error) error {
+func (p *Presence) withCollection(ctx context.Context, source Source, fn func(Collection) error) error {
 	if source.Snapshot != nil {
 		return Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}.withOwnTx(fn)
 	}
-	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: source.Collection}) })
+	return p.view(ctx, func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: source.Collection}) })
 }
 
 // withField locks the fieldState of path and runs fn on it.
@@ -121,9 +122,9 @@ func (p *Presence) withField(ctx context.Context, source Source, path string, fn
 		return ctx.Err()
 	}
 	if source.Snapshot == nil {
-		return p.withCollection(source, func(c Collection) error { return fn(c, field) })
+		return p.withCollection(ctx, source, func(c Collection) error { return fn(c, field) })
 	}
-	return p.view(func(tx *storage.ReadTx) error {
+	return p.view(ctx, func(tx *storage.ReadTx) error {
 		latest, past := Collection{Tx: tx, Store: p.store, Name: source.Collection}, Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}
 		latestState, err := latest.currentState()
 		if err != nil {
@@ -185,9 +186,16 @@ func (s *scan) resume(ctx context.Context, c Collection, text string, limit int6
 		s.lastAbsentState = current
 		return absent, nil
 	}
+	if current == s.lastPresentState {
+		return present, nil
+	}
 	path := fieldpath.Parse(text)
-	if found, err := s.probe(c, current, path); found || err != nil {
-		return present, err
+	switch found, err := s.probe(c, current, path); {
+	case err != nil:
+		return unknown, err
+	case found:
+		s.lastPresentState = current
+		return present, nil
 	}
 	for doc, err := range c.documentsAfter(s.absentUpToEtag) {
 		if err == nil && s.documentsRead%256 == 0 {

@@ -73,7 +73,7 @@ func (p *Presence) Profile(ctx context.Context, collection string, state Collect
 // LatestProfile is like Profile for a collection whose state the caller does not know.
 func (p *Presence) LatestProfile(ctx context.Context, collection string, now time.Time) (*Profile, error) {
 	var state CollectionState
-	err := p.withCollection(Source{Collection: collection}, func(c Collection) (err error) {
+	err := p.withCollection(ctx, Source{Collection: collection}, func(c Collection) (err error) {
 		state, err = c.currentState()
 		return err
 	})

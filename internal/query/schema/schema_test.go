@@ -36,8 +36,12 @@ func newFixtureWithOptions(t *testing.T, o storage.Options) *fixture {
 	t.Helper()
 	fx := &fixture{t: t, env: storagetest.OpenWith(t, o)}
 	fx.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
-	fx.Presence = schema.NewPresence(fx.store, fx.env.View)
+	fx.Presence = schema.NewPresence(fx.store, fx.view)
 	return fx
+}
+
+func (fx *fixture) view(_ context.Context, fn func(*storage.ReadTx) error) error {
+	return fx.env.View(fn)
 }
 
 func (fx *fixture) must(err error) {
@@ -150,6 +154,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	fx.put(5, func(i int) (int, string) { return i, []string{`"A":1`, `"A":1`, `"Late":null`, `"A":1`, `"A":1`}[i] })
 	wantAbsent(false, 4)
 	wantAbsent(false, 1)
+	wantAbsent(false, 0)
 	fx.put(1, func(int) (int, string) { return 2, `"A":3` })
 	wantAbsent(true, 5)
 }
@@ -165,7 +170,7 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	}
 	fx.must(fx.env.Close()) // Reopen, so that the pages are read from the file.
 	fx.env = storagetest.OpenWith(t, o)
-	fx.Presence = schema.NewPresence(fx.store, fx.env.View)
+	fx.Presence = schema.NewPresence(fx.store, fx.view)
 	if absent, err := fx.IsAbsent(t.Context(), thingsSource, "B"); !absent || err != nil {
 		t.Errorf("IsAbsent(B) = %t, %v; want true", absent, err)
 	}

@@ -31,7 +31,7 @@ func (r *Replica) whereHints(ctx context.Context, d state.UniqueDefinition) (hin
 		return nil, err
 	}
 	presence, source := r.db.Indexes().FieldPresence(), schema.Source{Collection: d.Collection}
-	if isEmpty, err := presence.IsEmpty(source); isEmpty || err != nil {
+	if isEmpty, err := presence.IsEmpty(ctx, source); isEmpty || err != nil {
 		return nil, err
 	}
 	for _, path := range c.Paths {

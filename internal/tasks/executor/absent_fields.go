@@ -27,7 +27,7 @@ type absentFields struct {
 // within absenceProofTimeout, because indexing a field is always correct.
 func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
 	source := schema.Source{Collection: need.Collection, Snapshot: a.snapshot}
-	if a.isEmpty, err = set.FieldPresence().IsEmpty(source); a.isEmpty || err != nil {
+	if a.isEmpty, err = set.FieldPresence().IsEmpty(ctx, source); a.isEmpty || err != nil {
 		return err
 	}
 	// Start the watch before the scan. A document that gains a field is then seen either by the
