@@ -29,10 +29,15 @@ func (from HintSource) source(collection string) schema.Source {
 }
 
 // AddDataHints adds the hints that depend on the documents: those about unknown names, about types,
-// and about archived documents.
-func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
+// and about archived documents. It adds none if it fails.
+func (r *Result) AddDataHints(ctx context.Context, from HintSource) (err error) {
 	known, etag := len(r.Hints), r.Etag
-	err := r.addDataHints(ctx, from)
+	defer func() {
+		if err != nil {
+			r.Hints, r.Etag = r.Hints[:known], etag
+		}
+	}()
+	err = r.addDataHints(ctx, from)
 	if err != nil || len(r.Hints) == known || r.pendingSearch == nil || r.pendingSearch.Total != inverted.UnknownTotal {
 		return err
 	}

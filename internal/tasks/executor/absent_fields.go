@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -24,7 +25,7 @@ type absentFields struct {
 
 // check determines which of the needed fields are absent, by scanning the documents that earlier
 // queries have not scanned for them. A field counts as present if the scan cannot prove its absence
-// within absenceProofTimeout, because indexing a field is always correct.
+// within absenceProofTimeout and the available memory, because indexing a field is always correct.
 func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
 	source := schema.Source{Collection: need.Collection, Snapshot: a.snapshot}
 	if a.isEmpty, err = set.FieldPresence().IsEmpty(ctx, source); a.isEmpty || err != nil {
@@ -40,7 +41,7 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 			continue
 		}
 		absent, err := set.FieldPresence().IsAbsent(proofCtx, source, path)
-		if err != nil && (proofCtx.Err() == nil || ctx.Err() != nil) {
+		if err != nil && !memory.IsRefusal(err) && (proofCtx.Err() == nil || ctx.Err() != nil) {
 			return err
 		}
 		if absent {

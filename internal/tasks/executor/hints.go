@@ -45,6 +45,12 @@ func (q *Query) refusedKinds() []string {
 	return e.failOnHints(record.Settings)
 }
 
+// requiresHints reports whether the query must fail if there is no memory to compute its hints. That
+// is so if it changes documents, or if a hint could get it refused.
+func (q *Query) requiresHints() bool {
+	return q.changesDocuments || !q.AllowHints && len(q.refusedKinds()) > 0
+}
+
 // refusedHints returns the hints that the query's database refuses, in a new slice.
 func (q *Query) refusedHints(hints []schema.Hint) (refused []schema.Hint) {
 	if len(hints) == 0 {

@@ -110,6 +110,28 @@ func TestQuery_StaysWithinAccount(t *testing.T) {
 	}
 }
 
+func TestQuery_OmitsHintsWithoutMemory(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.put("posts/small", `{"Title":"small","Rare":1,"@metadata":{"@collection":"Posts"}}`)
+	n.put("posts/large", `{"Title":"large","Text":"`+strings.Repeat("x", 1<<20)+`","@metadata":{"@collection":"Posts"}}`)
+	_, ctx := newSmallBudget(t)
+	account := memory.FromContext(ctx)
+	account.ForceGrow(account.BytesMax() * 2 / 3) // The rest is too little for the large document.
+	defer account.Close()
+
+	for _, text := range []string{"from Posts where id() = 'posts/small' select Title", "from Posts where Rare = 1"} {
+		if got, err := n.queryText(ctx, text, nil); err != nil || !strings.HasPrefix(got, `{"Title":"small"`) {
+			t.Errorf("%s: got %s and %v, want the small document", text, got, err)
+		}
+	}
+	u, err := n.Update(ctx, n.source(), executor.NewRequest("from Posts where id() = 'posts/small' and Rare = 1 and Titel = null update { this.N = 1 }", nil))
+	n.must(err)
+	if _, err := u.Run(ctx, ignoreProgress); !memory.IsRefusal(err) {
+		t.Errorf("an update returned %v, want a refusal, because it has not checked its fields", err)
+	}
+}
+
 func TestPatch_StaysWithinAccount(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)

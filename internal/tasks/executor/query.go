@@ -257,7 +257,7 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 	if q.Source.IsHistorical {
 		source.Snapshot = tx
 	}
-	if err := result.AddDataHints(ctx, source); err != nil {
+	if err := result.AddDataHints(ctx, source); err != nil && (!memory.IsRefusal(err) || q.requiresHints()) {
 		return nil, err
 	}
 	return result, q.checkHints(result.Hints)
