@@ -51,6 +51,8 @@ type rowShape struct {
 	isQuoted         bool         // every cell is in quotes
 	isAfterRule      bool         // the line above is a horizontal rule
 	integersAreYears bool         // all integers in the row could be years
+	hasCommaInNumber bool         // a number has a comma, as in 3,50
+	hasCommaInText   bool         // another cell has a comma
 }
 
 // findLayout detects the dialect, whether the file is exact (see csv_exact.go), and where its
@@ -200,6 +202,10 @@ func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []r
 				s.kinds[i] = d.classifier.Classify(text)
 				s.integersAreYears = s.integersAreYears && (s.kinds[i] != cell.Integer || len(text) == 4 && string(text) >= "1800" && string(text) < "2200")
 			}
+			if bytes.IndexByte(text, ',') >= 0 {
+				isNumber := s.kinds[i].Has(cell.FormattedNumbers)
+				s.hasCommaInNumber, s.hasCommaInText = s.hasCommaInNumber || isNumber, s.hasCommaInText || !isNumber
+			}
 		}
 		if result = append(result, s); len(result) == layoutRows {
 			break
@@ -212,31 +218,53 @@ func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []r
 // cells, and at least half of the rows below into the same number. The most frequent candidate of
 // the first line wins if it qualifies with that line as the header, unless the next row is set apart
 // and lacks it. Otherwise the qualifying candidate with the widest header wins, or the most frequent
-// one if none qualifies.
+// one if none qualifies. A comma yields to a semicolon or tab that qualifies if it is only a decimal
+// separator in that candidate's rows.
 func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 	mostFrequent := mostFrequentDelimiter(sample)
 	best, bestWidth := mostFrequent, 1
 	for _, c := range append([]byte{mostFrequent}, delimiters...) {
-		shapes := d.rowShapes(dialect{delimiter: c}, sample, reachesEOF)
-		if len(shapes) == 0 {
-			continue
-		}
-		header := d.findHeader(shapes)
-		width, sameWidth := len(shapes[header].kinds), 0
-		for _, s := range shapes[header+1:] {
-			if len(s.kinds) == width {
-				sameWidth++
-			}
-		}
-		if width <= bestWidth || 2*sameWidth < len(shapes)-header-1 {
+		shapes, header, ok := d.tryDelimiter(c, sample, reachesEOF)
+		if !ok || len(shapes[header].kinds) <= bestWidth {
 			continue
 		}
 		mayBeTitle := len(shapes) > 1 && shapes[1].line > shapes[0].line+1 && len(shapes[1].kinds) == 1
-		if best, bestWidth = c, width; c == mostFrequent && header == 0 && !mayBeTitle {
+		if best, bestWidth = c, len(shapes[header].kinds); c == mostFrequent && header == 0 && !mayBeTitle {
 			break
 		}
 	}
+	if best != ',' {
+		return best
+	}
+	for _, c := range []byte{';', '\t'} {
+		if shapes, header, ok := d.tryDelimiter(c, sample, reachesEOF); ok && hasOnlyDecimalCommas(shapes[header+1:]) {
+			return c
+		}
+	}
 	return best
+}
+
+// tryDelimiter splits the sample at c, and returns its rows and the index of the header. ok is true if
+// c qualifies; see findDelimiter. A row may end with one more delimiter than the header.
+func (d *csvDecoder) tryDelimiter(c byte, sample []byte, reachesEOF bool) (shapes []rowShape, header int, ok bool) {
+	shapes = d.rowShapes(dialect{delimiter: c}, sample, reachesEOF)
+	if len(shapes) == 0 {
+		return nil, 0, false
+	}
+	header = d.findHeader(shapes)
+	width, sameWidth := len(shapes[header].kinds), 0
+	for _, s := range shapes[header+1:] {
+		if len(s.kinds) == width || len(s.kinds) == width+1 && s.kinds[width] == 0 {
+			sameWidth++
+		}
+	}
+	return shapes, header, width > 1 && 2*sameWidth >= len(shapes)-header-1
+}
+
+// hasOnlyDecimalCommas reports whether the rows have commas, and all of those are in numbers.
+func hasOnlyDecimalCommas(rows []rowShape) bool {
+	return slices.ContainsFunc(rows, func(s rowShape) bool { return s.hasCommaInNumber }) &&
+		!slices.ContainsFunc(rows, func(s rowShape) bool { return s.hasCommaInText })
 }
 
 // mostFrequentDelimiter returns the delimiter that occurs most often in the first line, outside of

@@ -60,6 +60,38 @@ func TestTable_RejectsPsqlTablesInOtherLayouts(t *testing.T) {
 	}
 }
 
+func TestTable_RejectsSQLiteTables(t *testing.T) {
+	for _, file := range []string{
+		"id  name         \n--  -------------\n1   Sencha, green\n",
+		"┌────┬───────┐\n│ id │ name  │\n├────┼───────┤\n│ 1  │ Assam │\n└────┴───────┘\n",
+	} {
+		wantRejected(t, file, autoDetect, "a table drawn as text")
+	}
+}
+
+func TestTable_FindsDelimiter(t *testing.T) {
+	for file, want := range map[string]byte{
+		"Name;Preis, netto\nAssam;3,50\nMate;4,20\n":        ';',
+		"Name\tPreis, netto\nAssam\t1.003,50\nMate\t4,20\n": '\t',
+		"1;3,50\n2;4,20\n": ';',
+		"Preisliste, Stand Januar\nName;Preis\nAssam;3,50\nMate;4,20\n": ';',
+		"Price list\nName;Price\nAssam;3;\nMate;4;\n":                   ';',
+		"Price list\nName|Price\nAssam|3|\nMate|4|\n":                   '|',
+		"Report; 2024\na,b\n1,2\n3,4\n":                                 ',',
+		"name,x;y\nAnn,1;2\nBob,3;4\n":                                  ',',
+		"a;b,c\n":                                                       ',',
+	} {
+		wantDocuments, wantReport := readTable(t, file, options{Delimiter: want})
+		if got, report := readTable(t, file, options{}); got != wantDocuments || report.Table.Delimiter != wantReport.Table.Delimiter {
+			t.Errorf("%q: got %s, want %s", file, got, wantDocuments)
+		}
+	}
+}
+
+func TestTable_ShortensTitleBetweenCharacters(t *testing.T) {
+	wantTable(t, strings.Repeat("€", 30)+"\n\na,b\n1,2\n", options{}, `{"a":1,"b":2}`, `"`+strings.Repeat("€", 21)+`"…`)
+}
+
 func TestTable_IgnoresLinesAboveGivenHeader(t *testing.T) {
 	wantTable(t, " Sales \n-------\n Q1 \na,b\n1,2\n", options{HeaderLine: 4}, `{"a":1,"b":2}`, "")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -14,7 +15,11 @@ import (
 func quote(s string) string {
 	const shown = 64
 	if len(s) > shown {
-		return strconv.Quote(s[:shown]) + "…"
+		end := shown
+		for end > shown-utf8.UTFMax && !utf8.RuneStart(s[end]) {
+			end--
+		}
+		return strconv.Quote(s[:end]) + "…"
 	}
 	return strconv.Quote(s)
 }

@@ -9,8 +9,9 @@ import (
 
 const (
 	hintSaveAsCSV = `open it in your spreadsheet program, save each sheet as "CSV UTF-8", and import those files`
-	hintTextTable = "export the data as CSV; with psql, add --csv; if the first lines are a title, set the header line"
-	hintCopyCSV   = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
+	hintTextTable = "export the data as CSV; with psql, add --csv; with sqlite3, use -header -csv; " +
+		"if the first lines are a title, set the header line"
+	hintCopyCSV = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
 )
 
 var openDocumentPattern = regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`)
@@ -53,6 +54,10 @@ var otherFormats = []struct {
 	{
 		// psql's table with several columns, in any line style, below a title or an echoed query
 		regexp.MustCompile(`^([^\n]*\n){0,4} [^\n"]* [|│] [^\n"]*\n((-+\+)+-+|(─+┼)+─+)\r?\n`), "a table drawn as text", hintTextTable,
+	},
+	{
+		// SQLite's modes box and column
+		regexp.MustCompile(`^(┌(─+┬)*─+┐\r?\n|[^\n,;\t"]*  [^\n,;\t"]*\n-+(  -+)+\r?\n[^\n]*  )`), "a table drawn as text", hintTextTable,
 	},
 	{
 		regexp.MustCompile(`^Timing is on\.\r?\n( *\w+ *\r?\n(-+\r?\n)?)?\s*[{\[]`), `JSON with the lines of psql's \timing`,
