@@ -228,6 +228,11 @@ func backgroundCases() []testCase {
 		{name: "background hints", database: "large", target: "POST queries", text: `{"Query":"from Logs where id() = 'none' select Missing$client"}`},
 		{name: "background search", database: "large", target: "POST queries", text: `{"Query":"from Logs where search(Lines, 'started')","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:09:00"}`},
 		{name: "background index", database: "large", target: "PUT admin/indexes", text: `{"Indexes":[` + index + `]}`},
+		{
+			name: "background index with a used output", database: "large", target: "PUT admin/indexes", isInvalid: true, mayBeRefused: true,
+			text: `{"Indexes":[{"Name":"Counts$client","Maps":["from l in docs.Links select new { l.Log, N = 1 }"],"OutputReduceToCollection":"Logs",` +
+				`"Reduce":"from r in results group r by r.Log into g select new { Log = g.Key, N = g.Sum(x => x.N) }"}]}`,
+		},
 		{name: "background index as a test", database: "large", target: "POST indexes/test", text: `{"Definition":` + index + `}`, mayBeRefused: true},
 		{name: "background subscription", database: "large", target: "POST subscriptions/try?pageSize=10", text: `{"Query":"from Logs"}`},
 		{

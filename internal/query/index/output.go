@@ -279,7 +279,7 @@ func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 		}
 	}
 	return s.opts.Documents.View(func(tx *storage.ReadTx) error {
-		for _, err := range s.store.InCollection(tx, d.OutputReduceToCollection, 0) {
+		if documents, _, err := s.store.CollectionState(tx, d.OutputReduceToCollection); err != nil || documents > 0 {
 			return firstError(err, &DefinitionError{Name: d.Name, Reason: "OutputReduceToCollection: there are documents in " +
 				d.OutputReduceToCollection +
 				" already; delete them, or name another collection"})
