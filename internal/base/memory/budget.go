@@ -46,6 +46,8 @@ type BudgetOptions struct {
 	Spill *spill.Dir
 	// Reclaim, if not nil, starts to release the buffers that the node keeps for reuse. It must not block.
 	Reclaim func()
+	// Headroom, if not nil, replaces the measurement of how much the process can still allocate.
+	Headroom func(wantBytes int64) int64
 }
 
 // A Budget divides the memory of a node among accounts; see ADR 0168. It is safe for concurrent use.
@@ -73,7 +75,9 @@ func NewBudget(o BudgetOptions) *Budget {
 	}
 	b := &Budget{limitBytes: limit, spill: o.Spill, holders: map[*Account]struct{}{}}
 	b.reclaim = o.Reclaim
-	b.headroom = measureHeadroom
+	if b.headroom = o.Headroom; b.headroom == nil {
+		b.headroom = measureHeadroom
+	}
 	work := newWorkPool(limit)
 	b.pools = [KindCount]*pool{
 		Request:     work,

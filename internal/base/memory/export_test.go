@@ -14,6 +14,3 @@ func ParseReport(smaps, dataDir string) Report {
 	r.readMappings(smaps, dataDir+"/")
 	return r
 }
-
-// SetHeadroom replaces the measurement of the process.
-func (b *Budget) SetHeadroom(measure func(wantBytes int64) int64) { b.headroom = measure }

@@ -72,6 +72,16 @@ func (a *Account) CheckHeadroom(ctx context.Context, n int64) error {
 	return a.busyErrorLocked(n)
 }
 
+// TryHeadroom is like CheckHeadroom, but does not wait for the node to release its buffers.
+func (a *Account) TryHeadroom(n int64) error {
+	if a == nil || n < collectBytesMin || a.hasHeadroom(n) {
+		return nil
+	}
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return a.busyErrorLocked(n)
+}
+
 // growWithHeadroom waits until both the pool and the process have n bytes. Only an empty account keeps
 // trying for the latter, because what a holder has allocated may be the very memory that is missing.
 func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {

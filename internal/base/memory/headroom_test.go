@@ -18,8 +18,7 @@ func TestGrow_RespectsMemoryThatNoAccountHolds(t *testing.T) {
 			if headroom = 50 << 20; time.Since(start) > time.Hour {
 				headroom = 200 << 20
 			}
-		}})
-		b.SetHeadroom(func(int64) int64 { return headroom })
+		}, Headroom: func(int64) int64 { return headroom }})
 		request := b.Open(memory.Holder{Kind: memory.Request})
 		if err := request.TryGrow(40 << 20); !memory.IsBusy(err) {
 			t.Errorf("TryGrow beyond the headroom: got %v, want a BusyError", err)
@@ -42,8 +41,7 @@ func TestGrow_RespectsMemoryThatNoAccountHolds(t *testing.T) {
 
 func TestGrow_RefusesRequestWhoseDeadlineEndsItsWaitForHeadroom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20})
-		b.SetHeadroom(func(int64) int64 { return 0 })
+		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20, Headroom: func(int64) int64 { return 0 }})
 		grow := func(kind memory.Kind) error {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
@@ -60,8 +58,7 @@ func TestGrow_RefusesRequestWhoseDeadlineEndsItsWaitForHeadroom(t *testing.T) {
 
 func TestCheckHeadroom_CountsUnusedReservation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20})
-		b.SetHeadroom(func(int64) int64 { return 150 << 20 })
+		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20, Headroom: func(int64) int64 { return 150 << 20 }})
 		request := b.Open(memory.Holder{Kind: memory.Request})
 		for range 2 {
 			if err := request.Grow(t.Context(), 100<<20); err != nil {

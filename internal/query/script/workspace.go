@@ -38,7 +38,11 @@ func (w *Workspace) Use(n int64) error {
 		return nil
 	}
 	if missing := w.usedBytes + n - w.reserved.Bytes(); missing > 0 {
-		if err := w.reserved.TryGrow(missing); err != nil {
+		err := w.reserved.TryGrow(missing)
+		if err == nil && missing < n { // The unused part of the reservation is about to be allocated too.
+			err = w.account.TryHeadroom(n)
+		}
+		if err != nil {
 			if memory.IsBusy(err) {
 				w.wantedBytes = w.usedBytes + n
 			}
