@@ -65,9 +65,9 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	}
 	copies := clusterWideCopies + min(len(h.server.Cluster().State().Nodes), followerCopiesMax+1) - 1
 	// The estimate covers the proposal too, whose wait for memory would count against its timeout.
-	// The reservation for parsing already includes most of one copy.
+	// The reservation for parsing already includes a little more than one copy.
 	size := int64(len(body.Raw()))
-	if err := r.ReserveEstimate(int64(copies)*size-size*3/4, int64(copies)*size*9/4); err != nil {
+	if err := r.ReserveEstimate(int64(copies)*size-size*9/8, int64(copies)*size*9/4); err != nil {
 		return err
 	}
 	// While the log is written and applied, the buffers of storage briefly hold further copies. They
