@@ -29,6 +29,6 @@
 // run without the engine (native_patch.go). So do most programs that change nothing (native_run.go).
 //
 // QuickJS is translated from C to Go, and its memory is outside the Go heap. Only runtime.go,
-// value32.go and value64.go depend on its memory layout. A runtime serves one goroutine at a time.
-// An Engine is safe for concurrent use.
+// allocator.go, value32.go and value64.go depend on its memory layout. A runtime serves one goroutine
+// at a time. An Engine is safe for concurrent use.
 package script

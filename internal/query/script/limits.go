@@ -94,6 +94,8 @@ const (
 	garbageBytesMax = 2 << 20
 	// heapStepBytes is the precision with which the allocations of a runtime are accounted for.
 	heapStepBytes = 1 << 20
+	// retainedBlockBytesMax is the size of the largest block that may stay resident after it is freed.
+	retainedBlockBytesMax = 512 << 10
 	// compileBytesMax limits the memory for compiling one script.
 	compileBytesMax = 64 << 20
 

@@ -85,26 +85,6 @@ func newRuntime() (*runtime, error) {
 	return r, nil
 }
 
-// wrapAllocator makes the engine call beforeAllocation. It allocates small values in arenas, so
-// those calls are rare.
-func (r *runtime) wrapAllocator() {
-	functions := &engineRuntime(r.rt).Fmalloc_ctx.Fmf
-	malloc := *(*func(*libc.TLS, uintptr, lib.Tsize_t) uintptr)(unsafe.Pointer(&functions.Fjs_malloc))
-	realloc := *(*func(*libc.TLS, uintptr, uintptr, lib.Tsize_t) uintptr)(unsafe.Pointer(&functions.Fjs_realloc))
-	functions.Fjs_malloc = r.callback(func(tls *libc.TLS, state uintptr, n lib.Tsize_t) uintptr {
-		if !r.beforeAllocation(n) {
-			return 0
-		}
-		return malloc(tls, state, n)
-	})
-	functions.Fjs_realloc = r.callback(func(tls *libc.TLS, state, p uintptr, n lib.Tsize_t) uintptr {
-		if n > 0 && !r.beforeAllocation(n) { // The old block exists until it has been copied.
-			return 0
-		}
-		return realloc(tls, state, p, n)
-	})
-}
-
 func (r *runtime) limitBytes() lib.Tsize_t {
 	return engineRuntime(r.rt).Fmalloc_ctx.Fmalloc_state.Fmalloc_limit
 }
@@ -148,7 +128,7 @@ func (r *runtime) close() {
 		lib.XJS_FreeContext(r.tls, r.ctx)
 	}
 	lib.XJS_FreeRuntime(r.tls, r.rt)
-	libc.Xfree(r.tls, r.scratch)
+	r.freeScratch()
 	libc.Xfree(r.tls, r.lazyClassDef)
 	r.tls.Close()
 	r.callbacks = nil
@@ -193,9 +173,9 @@ func bytesAt(p uintptr, n int) []byte { return unsafe.Slice((*byte)(pointerAt(p)
 // scratchSpace returns at least n bytes of scratch memory, which are valid until the next call.
 func (r *runtime) scratchSpace(n int) uintptr {
 	if n > r.scratchBytes {
-		libc.Xfree(r.tls, r.scratch)
-		r.scratchBytes = max(n, 2*r.scratchBytes, 4096)
-		r.scratch = libc.Xmalloc(r.tls, lib.Tsize_t(r.scratchBytes))
+		n = max(n, 2*r.scratchBytes, 4096)
+		r.freeScratch()
+		r.scratch, r.scratchBytes = libc.Xmalloc(r.tls, lib.Tsize_t(n)), n
 		if r.scratch == 0 {
 			panic("BUG: script: no scratch memory")
 		}
@@ -209,8 +189,7 @@ func (r *runtime) shrink() {
 		r.emitBuf = nil
 	}
 	if r.scratchBytes > 1<<20 {
-		libc.Xfree(r.tls, r.scratch)
-		r.scratch, r.scratchBytes = 0, 0
+		r.freeScratch()
 	}
 }
 
