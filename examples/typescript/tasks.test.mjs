@@ -25,7 +25,7 @@ test("the description passes the linter, and a client generated from it works", 
 
   run(BINARY, "database", "create", `${url}/Tasks`);
   env.ROOKERY_API_KEY = run(BINARY, "api-key", "create", url, "tasks", "--access", "Tasks=ReadWrite");
-  const tasks = (...args) => run("node", "build/tasks.js", ...args);
+  const tasks = (...args) => run("node", "tasks.ts", ...args);
   for (const title of ["Write", "Review", "Ship"]) tasks("add", title);
   tasks("finish", "tasks/1");
   assert.equal(tasks("list"), "tasks/2 Review\ntasks/3 Ship");

@@ -1,6 +1,6 @@
 // A list of tasks on the command line. The compiler checks its requests against /openapi.json.
 
-import { connect } from "./client.js";
+import { connect } from "./client.ts";
 
 const { ROOKERY_URL = "https://localhost:8080", ROOKERY_API_KEY = "" } = process.env;
 const client = connect(ROOKERY_URL, "tasks", ROOKERY_API_KEY);

@@ -9,7 +9,7 @@ import { Server } from "./server.mjs";
 // Each row has the name of a suite, and the alias of the client's package in package.json.
 const CLIENT_PACKAGES = [
   ["client 5.4.3", "ravendb-5"],
-  ["client 7.2.6", "ravendb-7"],
+  ["client 7.2.10", "ravendb-7"],
 ];
 const SELECTED_PACKAGES = process.env.ROOKERY_CLIENTS === "newest" ? CLIENT_PACKAGES.slice(-1) : CLIENT_PACKAGES;
 const CLIENTS = await Promise.all(SELECTED_PACKAGES.map(async ([name, packageName]) => ({ name, client: await import(packageName) })));

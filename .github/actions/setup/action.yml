@@ -9,5 +9,5 @@ runs:
         go-version-file: go.mod
     - uses: actions/setup-node@v4
       with:
-        node-version: 20
+        node-version: 26
     - uses: mamba-org/setup-micromamba@v2

@@ -181,7 +181,7 @@
     </a>
     <button class="button ghost icon bell" aria-label={bellLabel} popovertarget="notifications">
       <Bell size={16} />
-      {#if bellCount}<b class:busy={runningCount} data-severity={alerts.highestSeverity}>{bellCount}</b>{/if}
+      {#if bellCount}<b class={{ busy: runningCount }} data-severity={alerts.highestSeverity}>{bellCount}</b>{/if}
     </button>
     <button class="button ghost icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
       {#if theme.current === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}

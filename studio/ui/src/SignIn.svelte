@@ -45,7 +45,7 @@
 <svelte:document onvisibilitychange={() => document.hidden || busy || refreshIdentity()} />
 
 <dialog
-  use:modal
+  {@attach modal}
   aria-labelledby="sign-in"
   oncancel={(event) => event.preventDefault()}
   onclose={({ currentTarget: dialog }) => dialog.isConnected && session.authError !== null && dialog.showModal()}

@@ -25,7 +25,7 @@
 <article aria-label={alert.Name} data-severity={alert.Severity}>
   <h3>
     {alert.Name}
-    <span class="tag" class:error={alert.Severity === "critical"} class:warning={alert.Severity === "warning"}>
+    <span class={["tag", { error: alert.Severity === "critical", warning: alert.Severity === "warning" }]}>
       {SEVERITY_LABELS[alert.Severity]}
     </span>
   </h3>

@@ -129,7 +129,7 @@
 </script>
 
 <dialog
-  use:modal
+  {@attach modal}
   aria-label="Search"
   oncancel={(event) => (event.preventDefault(), close())}
   onclick={(event) => event.target === event.currentTarget && close()}

@@ -26,7 +26,7 @@
 </script>
 
 <dialog
-  use:modal
+  {@attach modal}
   aria-label={title}
   style:width="{width}px"
   oncancel={(event) => {

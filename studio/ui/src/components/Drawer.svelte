@@ -11,7 +11,7 @@
 </script>
 
 <dialog
-  use:modal
+  {@attach modal}
   aria-label={label}
   oncancel={(event) => (event.preventDefault(), close())}
   onclick={(event) => event.target === event.currentTarget && close()}

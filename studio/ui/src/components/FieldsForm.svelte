@@ -27,10 +27,10 @@
 {#snippet fields(list: FormField[])}
   <div class="fields">
     {#each list as field (field.name)}
-      {@const isStoredSecret = field.type && settings[field.name] === SECRET_MASK}
-      {@const placeholder = replacedSecrets.includes(field.name) && !field.required ? "Leave empty to remove it" : field.hint}
+      {const isStoredSecret = $derived(field.type && settings[field.name] === SECRET_MASK)}
+      {const placeholder = $derived(replacedSecrets.includes(field.name) && !field.required ? "Leave empty to remove it" : field.hint)}
       {#if field.type === "check"}
-        <label class="checkbox-label" class:wide={field.wide}>
+        <label class={["checkbox-label", { wide: field.wide }]}>
           <input type="checkbox" checked={settings[field.name]} onchange={(e) => (settings[field.name] = e.currentTarget.checked)} />
           {field.label}
         </label>
@@ -45,7 +45,7 @@
           </p>
         </div>
       {:else}
-        <label class="field" class:wide={field.wide || field.type === "lines" || field.type === "list" || list.length === 1}>
+        <label class={["field", { wide: field.wide || field.type === "lines" || field.type === "list" || list.length === 1 }]}>
           <span>{field.label}</span>
           {#if field.type === "lines"}
             <textarea class="input mono" rows="3" {placeholder} spellcheck="false" bind:value={settings[field.name]}></textarea>

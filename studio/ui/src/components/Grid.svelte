@@ -153,11 +153,11 @@
   <div class="head" role="row" aria-rowindex={1} style:width="{width}px">
     {#if hasCheckboxes}<span class="checkbox-cell" role="columnheader" aria-label="Selected"></span>{/if}
     {#each columns as column (column.key)}
-      {@const direction = order?.key !== column.key ? undefined : order.descending ? "descending" : "ascending"}
-      <span role="columnheader" class:number={column.number} title={column.title} aria-sort={direction}>
+      {const direction = $derived(order?.key !== column.key ? undefined : order.descending ? "descending" : "ascending")}
+      <span role="columnheader" class={{ number: column.number }} title={column.title} aria-sort={direction}>
         {#if sort && column.sortable}
           <button onclick={() => sort(column)}>
-            {#if direction}{@const Arrow = order!.descending ? ArrowDown : ArrowUp}<Arrow size={12} />{/if}
+            {#if direction}{const Arrow = $derived(order!.descending ? ArrowDown : ArrowUp)}<Arrow size={12} />{/if}
             {column.title}
           </button>
         {:else}
@@ -170,15 +170,13 @@
   <div class="rows" role="rowgroup">
     <div class="scroll-spacer" role="presentation" style:height="{scrollHeight}px" style:width="{width}px">
       {#each indices as i (i)}
-        {@const value = row(i)}
+        {const value = $derived(row(i))}
         <!-- svelte-ignore a11y_click_events_have_key_events (the grid handles the keyboard) -->
         <div
           id="row-{i}"
           role="row"
           tabindex="-1"
-          class="row"
-          class:active={i === activeRow}
-          class:clickable={openOnClick}
+          class={["row", { active: i === activeRow, clickable: openOnClick }]}
           aria-rowindex={i + 2}
           aria-selected={hasCheckboxes ? selected!(i) : undefined}
           style:transform="translateY({scrollTop + i * ROW_HEIGHT - top}px)"
@@ -199,7 +197,7 @@
             </span>
           {/if}
           {#each columns as column (column.key)}
-            <span role="gridcell" class:number={column.number}>
+            <span role="gridcell" class={{ number: column.number }}>
               {#if value !== undefined}{@render cell(value, column, i, i === activeRow)}{:else}<i class="pending"></i>{/if}
             </span>
           {/each}

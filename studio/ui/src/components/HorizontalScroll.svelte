@@ -27,10 +27,7 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
 <div
-  class="scroll-x"
-  class:card
-  class:flush={card}
-  class:overflow-right={overflowsRight}
+  class={["scroll-x", { card, flush: card, "overflow-right": overflowsRight }]}
   onscroll={(event) => measure(event.currentTarget)}
   tabindex={isScrollable ? 0 : undefined}
   {@attach observeSize}

@@ -18,7 +18,7 @@
       <dt>{name}</dt>
       <dd>
         {value}
-        {#if note}<span class="small" class:muted={!warn} class:warning={warn}>{note}</span>{/if}
+        {#if note}<span class={["small", { muted: !warn, warning: warn }]}>{note}</span>{/if}
       </dd>
     </div>
   {/each}

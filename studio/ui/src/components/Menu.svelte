@@ -48,7 +48,7 @@
 {#snippet entries(sections: Section[])}
   <ul>
     {#each sections as section (section.title)}
-      {@const [firstTab] = availableTabs(section, currentRoute.database)}
+      {const [firstTab] = $derived(availableTabs(section, currentRoute.database))}
       {#if firstTab}
         <li>
           <a

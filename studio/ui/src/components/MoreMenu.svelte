@@ -32,7 +32,7 @@
 </button>
 <div {id} popover="auto" style:width="{WIDTH}px" onbeforetoggle={positionMenu} bind:this={popover}>
   {#each items as { title, danger, run } (title)}
-    <button type="button" class="button ghost" class:danger onclick={() => runAction(run)}>{title}</button>
+    <button type="button" class={["button ghost", { danger }]} onclick={() => runAction(run)}>{title}</button>
   {/each}
 </div>
 

@@ -19,7 +19,7 @@
   {#if isRunning(operation)}
     <progress value={operationProgress(operation)} max="1" aria-label="Progress of {operationTitle(operation)}"></progress>
   {/if}
-  <p class="small" class:error={operation.State.Status === "Faulted"}>{statusText(operation)}</p>
+  <p class={["small", { error: operation.State.Status === "Faulted" }]}>{statusText(operation)}</p>
   {#if isRunning(operation)}
     <p class="muted small">
       Running for {elapsedText(operation)}

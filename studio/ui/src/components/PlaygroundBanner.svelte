@@ -29,7 +29,7 @@
   });
 </script>
 
-<p class:soon={seconds <= 60}>
+<p class={{ soon: seconds <= 60 }}>
   <b>Playground.</b>
   Anyone can see and change this data. It will be erased in
   <b role="timer">{Math.floor(seconds / 60)}:{String(seconds % 60).padStart(2, "0")}</b>.

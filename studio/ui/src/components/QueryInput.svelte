@@ -34,7 +34,7 @@
   });
 </script>
 
-<div class="query-input" class:with-parameters={showParameters}>
+<div class={["query-input", { "with-parameters": showParameters }]}>
   <Editor {label} language="rql" bind:value={text} {markers} complete={completeQuery} {submit} {hint} />
   {#if showParameters}
     <Editor label="Parameters as JSON" language="json" bind:value={parameters} {submit} hint={'{ "name": "value" } for $name'} />

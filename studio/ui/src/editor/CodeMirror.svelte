@@ -30,6 +30,7 @@
   } from "@codemirror/view";
 
   import type { EditorProps, ErrorMarker } from "../components/Editor.svelte";
+  import { untrack } from "svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
   import { skipDuplicateSpace, typeOverSelection } from "./typing";
@@ -101,7 +102,7 @@
         ],
       }),
     });
-    return { destroy: () => view.destroy() };
+    return () => view.destroy();
   }
 
   // toDiagnostic converts a marker, whose line and column are 1-based as on the server, to a
@@ -123,7 +124,7 @@
   $effect(() => view.dispatch(setDiagnostics(view.state, markers.map(toDiagnostic))));
 </script>
 
-<div class="editor" use:mountEditor></div>
+<div class="editor" {@attach (host) => untrack(() => mountEditor(host))}></div>
 
 <style>
   .editor {

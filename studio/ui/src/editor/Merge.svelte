@@ -9,6 +9,7 @@
   import { drawSelection, EditorView, keymap, lineNumbers } from "@codemirror/view";
 
   import type { DiffViewProps } from "../components/DiffView.svelte";
+  import { untrack } from "svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
   import { typeOverSelection } from "./typing";
@@ -74,11 +75,11 @@
       renderRevertControl: createCopyButton,
       collapseUnchanged: before === value ? undefined : { margin: 3, minSize: 6 },
     });
-    return { destroy: () => view.destroy() };
+    return () => view.destroy();
   }
 </script>
 
-<div class="merge" use:mountMergeView></div>
+<div class="merge" {@attach (host) => untrack(() => mountMergeView(host))}></div>
 
 <style>
   .merge {

@@ -1,4 +1,4 @@
-// modal is a Svelte action (use:modal) that opens a dialog as a modal. It focuses the first input,
+// modal is a Svelte attachment that opens a dialog as a modal. It focuses the first input,
 // or else the first button in the footer. Dialogs put Cancel or Close there, so that an accidental
 // Enter does no harm. Closing the dialog restores the previous focus.
 
@@ -11,10 +11,8 @@ export function modal(dialog: HTMLDialogElement) {
   dialog.showModal();
   const first = FOCUS_SELECTORS.map((selector) => dialog.querySelector<HTMLElement>(selector)).find(Boolean);
   first?.focus();
-  return {
-    destroy() {
-      dialog.close();
-      previousFocus?.focus();
-    },
+  return () => {
+    dialog.close();
+    previousFocus?.focus();
   };
 }

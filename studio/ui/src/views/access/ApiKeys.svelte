@@ -63,7 +63,7 @@
         {#each accounts.slice(0, VISIBLE_MAX) as [account, keys] (account)}
           <tbody>
             {#each keys as apiKey, i (apiKey.Id)}
-              {@const name = `${account} / ${apiKey.Name}`}
+              {const name = $derived(`${account} / ${apiKey.Name}`)}
               <tr>
                 {#if i === 0}<td class="name account" rowspan={keys.length}><b>{account}</b></td>{/if}
                 <td class="name">
@@ -107,7 +107,7 @@
 {:else if dialog?.action === "replace"}
   <NewKey replacing={dialog.apiKey} accounts={[]} {close} />
 {:else if dialog}
-  {@const { apiKey } = dialog}
+  {const { apiKey } = $derived(dialog)}
   <Confirm title="Revoke {apiKey.Account} / {apiKey.Name}?" confirmLabel="Revoke key" onConfirm={() => revoke(apiKey)} {close}>
     <p>
       Programs and Studio sessions with this key lose access to all nodes.

@@ -96,7 +96,7 @@
           {#each status.value.Authorities as a (a.Id)}
             <tr>
               <td class="mono">{a.Id}</td>
-              <td class:muted={a.State === "Retired"}>{STATE_LABELS[a.State]}</td>
+              <td class={{ muted: a.State === "Retired" }}>{STATE_LABELS[a.State]}</td>
               <td><Expires item={a} noWarning={a.State === "Retired"} /></td>
             </tr>
           {/each}

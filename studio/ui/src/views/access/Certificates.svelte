@@ -47,7 +47,7 @@
         </thead>
         <tbody>
           {#each matching.slice(0, VISIBLE_MAX) as certificate (certificate.Thumbprint)}
-            {@const isOwn = certificate.Thumbprint === session.me?.Thumbprint}
+            {const isOwn = $derived(certificate.Thumbprint === session.me?.Thumbprint)}
             <tr>
               <td class="name">
                 <b>{certificate.Name}</b>
@@ -103,7 +103,7 @@
 {:else if dialog?.action === "replace"}
   <NewCertificate replacing={dialog.certificate} {close} />
 {:else if dialog}
-  {@const { certificate } = dialog}
+  {const { certificate } = $derived(dialog)}
   <Confirm title="Revoke {certificate.Name}?" confirmLabel="Revoke certificate" onConfirm={() => revoke(certificate)} {close}>
     <p>Clients with this certificate lose access to all nodes, and their open connections end.</p>
     <p class="muted mono">{certificate.Thumbprint}</p>

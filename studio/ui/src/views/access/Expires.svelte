@@ -13,8 +13,8 @@
 {#if item.NotAfter === null}
   Never
 {:else}
-  {@const at = formatTime(item.NotAfter)}
-  {@const ms = msUntil(item.NotAfter)}
+  {const at = $derived(formatTime(item.NotAfter))}
+  {const ms = $derived(msUntil(item.NotAfter))}
   <span title={at}>
     {#if ms <= 0}<b class="error">Expired {at.slice(0, 10)}</b>
     {:else if !expiresSoon(item.NotAfter)}{at.slice(0, 10)}

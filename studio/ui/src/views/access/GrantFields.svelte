@@ -16,6 +16,7 @@
     ClusterNode: "Everything",
   };
 
+  // svelte-ignore state_referenced_locally (the form compares with the grant that it started from)
   const initialGrant = $state.snapshot(grant);
   // The form offers the clearances that the signed-in user may manage. It offers ClusterNode only
   // if the credential already has that clearance.

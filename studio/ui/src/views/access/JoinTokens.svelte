@@ -64,7 +64,7 @@
 </section>
 
 {#if revoking}
-  {@const token = revoking}
+  {const token = $derived(revoking)}
   <Confirm title="Revoke {displayName(token)}?" confirmLabel="Revoke token" onConfirm={() => revoke(token)} close={() => (revoking = null)}>
     <p>No more nodes can join with this token. Nodes that have already joined stay in the cluster.</p>
   </Confirm>

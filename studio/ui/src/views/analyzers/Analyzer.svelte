@@ -12,7 +12,7 @@
 </script>
 
 {#await loading then analyzers}
-  {@const analyzer = analyzers.find((a) => sameName(a.Name, name))}
+  {const analyzer = $derived(analyzers.find((a) => sameName(a.Name, name)))}
   {#if name && !analyzer}
     <p class="body">There is no analyzer “{name}”. <a href={link("analyzers")}>Go to analyzers</a></p>
   {:else}

@@ -124,7 +124,7 @@
           <Archive size={15} /> Back up now
         </button>
       {/if}
-      <a class="button" class:primary={schedules.length === 0} href={link("backup-schedule")}><Plus size={15} /> New schedule</a>
+      <a class={["button", { primary: schedules.length === 0 }]} href={link("backup-schedule")}><Plus size={15} /> New schedule</a>
       {#if may("operator")}<a class="button" href={link("restore", {}, "")}>Restore from another target</a>{/if}
       <span class="ml-auto"><LiveIndicator {polled} /></span>
     </div>

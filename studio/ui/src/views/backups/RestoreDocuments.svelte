@@ -137,7 +137,7 @@
 {:else if preview?.total === 0}
   <p class="warning" role="status">The backup has no {scope} “{name}” at this point. If it was deleted, choose an earlier point.</p>
 {:else if preview}
-  {@const [first] = preview.documents}
+  {const [first] = $derived(preview.documents)}
   {#if scope === "document" && first?.backup}
     <div class="versions">
       {#key preview}

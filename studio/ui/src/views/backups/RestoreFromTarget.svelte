@@ -72,7 +72,7 @@
               bind:value={key}
             />
           </label>
-          <p><button class="button" class:primary={lanes.length === 0}>{busy ? "Searching…" : "Find backups"}</button></p>
+          <p><button class={["button", { primary: lanes.length === 0 }]}>{busy ? "Searching…" : "Find backups"}</button></p>
           {#if lastSearch?.failure}<p class="error" role="alert">{lastSearch.failure}</p>{/if}
         </form>
       </Card>

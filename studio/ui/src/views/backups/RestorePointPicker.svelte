@@ -118,7 +118,7 @@
       <p id="point-means" class={typeof choice === "string" || choice.warn ? "warning" : "muted"}>
         {typeof choice === "string" ? choice : choice.text}
       </p>
-      <button class="button" class:primary disabled={typeof choice === "string"}>
+      <button class={["button", { primary }]} disabled={typeof choice === "string"}>
         <ArchiveRestore size={15} /> Restore to this point…
       </button>
     </form>

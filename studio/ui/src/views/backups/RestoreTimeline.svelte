@@ -92,7 +92,7 @@
 
 <div class="lanes">
   {#each lanes as lane (lane.key)}
-    <div class="name" class:muted={lane !== selected}>
+    <div class={["name", { muted: lane !== selected }]}>
       <div title={lane.name}>{lane.name}</div>
       <div class="small muted">{lane.note}</div>
     </div>
@@ -129,8 +129,11 @@
       {/each}
       {#each visibleBackups(lane) as backup}
         <i
-          class="mark {backup.problem ? 'full damaged' : backup.full ? 'full' : 'incremental'}"
-          class:proven={backup.proven && !backup.problem}
+          class={[
+            "mark",
+            backup.problem ? "full damaged" : backup.full ? "full" : "incremental",
+            { proven: backup.proven && !backup.problem },
+          ]}
           style:left={leftPercent(backup.at)}
           title="{backup.full ? 'Full' : 'Incremental'} backup, {formatLocal(backup.at)}{backup.problem ? `: ${backup.problem}` : ''}"
         ></i>

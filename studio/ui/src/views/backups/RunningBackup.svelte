@@ -43,7 +43,7 @@
   </p>
   {#snippet action()}
     {#if running.OperationId}
-      {@const isCanceled = cancelingId === running.OperationId}
+      {const isCanceled = $derived(cancelingId === running.OperationId)}
       <button class="button" disabled={isCanceled} onclick={cancel}>{isCanceled ? "Canceling…" : "Cancel"}</button>
     {/if}
   {/snippet}

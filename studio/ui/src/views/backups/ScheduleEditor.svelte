@@ -99,6 +99,8 @@
     }
     busy = false;
   }
+
+  const toggled = <T,>(list: T[], item: T, on: boolean) => (on ? [...list, item] : list.filter((other) => other !== item));
 </script>
 
 <div class="view">
@@ -137,7 +139,11 @@
             <div class="row">
               {#each TARGET_KINDS as kind (kind)}
                 <label class="checkbox-label">
-                  <input type="checkbox" value={kind} bind:group={draft.targets} />
+                  <input
+                    type="checkbox"
+                    value={kind}
+                    bind:checked={() => draft.targets.includes(kind), (on) => (draft.targets = toggled(draft.targets, kind, on))}
+                  />
                   {TARGETS[kind].title}
                 </label>
               {/each}
@@ -152,7 +158,11 @@
             <p class="muted">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
             <div class="row databases">
               {#each databaseNames as name (name)}<label class="checkbox-label">
-                  <input type="checkbox" value={name} bind:group={draft.excluded} />
+                  <input
+                    type="checkbox"
+                    value={name}
+                    bind:checked={() => draft.excluded.includes(name), (on) => (draft.excluded = toggled(draft.excluded, name, on))}
+                  />
                   {name}
                 </label>{/each}
             </div>

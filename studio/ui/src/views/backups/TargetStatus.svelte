@@ -47,9 +47,9 @@
       </thead>
       <tbody>
         {#each schedule.Targets as target (target.Target)}
-          {@const [label, tone] = targetState(target)}
-          {@const last = lastBackupTime([target])}
-          {@const unprotectedMs = unprotectedDuration(schedule, target, now)}
+          {const [label, tone] = $derived(targetState(target))}
+          {const last = $derived(lastBackupTime([target]))}
+          {const unprotectedMs = $derived(unprotectedDuration(schedule, target, now))}
           <tr>
             <td class="location">{target.Location}</td>
             <td><span class="tag {tone}">{label}</span></td>
@@ -75,7 +75,7 @@
     </table>
   </div>
   {#if schedule.Verification}
-    {@const verification = schedule.Verification}
+    {const verification = $derived(schedule.Verification)}
     <div class="verified {verification.Ok ? 'muted' : 'error'}">
       {#if verification.Ok}<p>
           Verified {formatSince(parseTime(verification.At), now)}: {pluralize(verification.Files, "file")}, {formatBytes(

@@ -111,7 +111,7 @@
       {/if}
       {#each nodes.filter((n) => n.Draining) as n (n.Tag)}<DrainStatus tag={n.Tag} />{/each}
       {#if nodes.length > 1}
-        <div class="columns" class:two-columns={nodes.length <= DIAGRAM_NODES_MAX}>
+        <div class={["columns", { "two-columns": nodes.length <= DIAGRAM_NODES_MAX }]}>
           {#if nodes.length <= DIAGRAM_NODES_MAX}<section class="card diagram-card"><ClusterDiagram {status} {tasks} /></section>{/if}
           <section class="card events">
             <header>
@@ -151,11 +151,13 @@
                     </td>
                     <td>
                       {#each replicaNodes(database) as tag (tag)}
-                        {@const isUp = nodes.find((n) => n.Tag === tag)?.Responds}
-                        {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
-                        {@const incoming = database.Links.filter((l) => l.To === tag && (!catchingUp || l.From === catchingUp.Mentor))}
-                        {@const lagging = laggingLinks(incoming, nodes)}
-                        <div class="replica" class:lagging={lagging.length > 0}>
+                        {const isUp = $derived(nodes.find((n) => n.Tag === tag)?.Responds)}
+                        {const catchingUp = $derived(database.CatchingUp.find((c) => c.Node === tag))}
+                        {const incoming = $derived(
+                          database.Links.filter((l) => l.To === tag && (!catchingUp || l.From === catchingUp.Mentor)),
+                        )}
+                        {const lagging = $derived(laggingLinks(incoming, nodes))}
+                        <div class={["replica", { lagging: lagging.length > 0 }]}>
                           <NodeBadge {tag} {nodes} />
                           <div>
                             {#if catchingUp}

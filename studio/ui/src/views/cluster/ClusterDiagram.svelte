@@ -147,7 +147,7 @@
   const toTranslate = (p: Point) => `${p.x}px ${p.y}px`;
 </script>
 
-<div class="diagram" class:narrow style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
+<div class={["diagram", { narrow }]} style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
   {#if width}
     <svg>
       {#each ["up", "disconnected", "catching-up"] as kind (kind)}
@@ -156,7 +156,7 @@
         </marker>
       {/each}
       {#each lines as l (l.key)}
-        {@const [a, b] = [positions.get(l.from)!, positions.get(l.to)!]}
+        {const [a, b] = $derived([positions.get(l.from)!, positions.get(l.to)!])}
         <g data-link={l.key} data-state={l.kind}>
           {#if l.kind === "one-way"}
             <path class="line disconnected" d={linkPath(a, b, 5)} marker-end="url(#arrow-disconnected)" />
@@ -171,10 +171,9 @@
       {#if l.text}<span class="positioned label {l.kind}" style:translate={toTranslate(l.label)}>{l.text}</span>{/if}
     {/each}
     {#each nodes as n (n.Tag)}
-      {@const nodeState = getNodeState(n)}
+      {const nodeState = $derived(getNodeState(n))}
       <div
-        class="positioned node {nodeState.name}"
-        class:leader={n.Tag === status.Leader}
+        class={["positioned node", nodeState.name, { leader: n.Tag === status.Leader }]}
         data-node={n.Tag}
         data-state={nodeState.name}
         style:width="{cardWidth}px"
@@ -187,7 +186,7 @@
       </div>
     {/each}
     {#each chips as c (taskKey(c.task))}
-      {@const kind = taskKind(c.task)}
+      {const kind = $derived(taskKind(c.task))}
       <span
         class="positioned chip {(status.Leader && STATE_TONES[c.task.State]) || 'muted'}"
         data-task={taskKey(c.task)}
@@ -199,8 +198,7 @@
       </span>
     {/each}
     <span
-      class="positioned leader-badge"
-      class:no-leader={!leader}
+      class={["positioned leader-badge", { "no-leader": !leader }]}
       data-leader={status.Leader ?? ""}
       style:translate={toTranslate(leaderBadge)}
     >

@@ -36,12 +36,12 @@
       <tr>
         <th scope="row"><NodeBadge tag={from} {nodes} /></th>
         {#each tags as to (to)}
-          {@const link = database.Links.find((link) => link.From === from && link.To === to)}
+          {const link = $derived(database.Links.find((link) => link.From === from && link.To === to))}
           {#if from === to}<td class="diagonal"></td>
           {:else if !link || !responds(from)}<td class="muted">Unknown</td>
           {:else if link.Connected && (findMentor(to) ?? from) !== from}<td class="muted">{findMentor(to)} feeds {to}</td>
           {:else}
-            <td class:lagging={!link.Connected || link.LagInMs >= SLOW_MS}>
+            <td class={{ lagging: !link.Connected || link.LagInMs >= SLOW_MS }}>
               <b>{!link.Connected ? "No connection" : link.LagInMs ? formatDuration(link.LagInMs) : "0 s"}</b>
               <div class="muted small">
                 {link.Pending ? `${formatCount(link.Pending)} pending, ${formatBytes(link.PendingBytes)}` : "Nothing pending"}

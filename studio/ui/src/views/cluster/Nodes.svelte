@@ -87,8 +87,8 @@
     </thead>
     <tbody>
       {#each nodes as n (n.Tag)}
-        {@const nodeState = getNodeState(n)}
-        {@const unreachable = nodes.filter((to) => isUnreachable(n, to)).map((to) => to.Tag)}
+        {const nodeState = $derived(getNodeState(n))}
+        {const unreachable = $derived(nodes.filter((to) => isUnreachable(n, to)).map((to) => to.Tag))}
         <tr>
           <td class="name">
             <NodeBadge tag={n.Tag} {nodes} />

@@ -70,7 +70,7 @@
               <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
               <tbody>
                 {#each decisions.value.ObserverLog as d, i (i)}
-                  {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
+                  {const [label, tone] = $derived(ACTIONS[d.Action] ?? [d.Action, ""])}
                   <tr>
                     <td class="muted timestamp">{formatTime(d.Date)}</td>
                     <td>{d.Database}</td>

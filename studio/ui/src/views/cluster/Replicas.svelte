@@ -105,10 +105,10 @@
           </thead>
           <tbody>
             {#each replicaNodes(database) as tag, i (tag)}
-              {@const node = nodes.find((n) => n.Tag === tag)}
-              {@const nodeState = node && getNodeState(node)}
-              {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
-              {@const [documentCount, mentorDocumentCount] = [countDocuments(tag), countDocuments(catchingUp?.Mentor ?? null)]}
+              {const node = $derived(nodes.find((n) => n.Tag === tag))}
+              {const nodeState = $derived(node && getNodeState(node))}
+              {const catchingUp = $derived(database.CatchingUp.find((c) => c.Node === tag))}
+              {const [documentCount, mentorDocumentCount] = $derived([countDocuments(tag), countDocuments(catchingUp?.Mentor ?? null)])}
               <tr>
                 <td class="nowrap"><NodeBadge {tag} {nodes} />{node?.Url}</td>
                 <td class="nowrap">

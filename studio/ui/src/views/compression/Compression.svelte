@@ -75,7 +75,7 @@
 </script>
 
 <ConfigurationForm {configuration} {save}>
-  {@const draft = configuration.draft!}
+  {const draft = $derived(configuration.draft!)}
   <section>
     <h2>Document compression</h2>
     <p class="muted">

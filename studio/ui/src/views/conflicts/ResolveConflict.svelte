@@ -133,7 +133,7 @@
         <Editor label="Your unsaved version" language="json" value={text} readonly />
       </div>{/if}
   {:else if versions}
-    {@const version = versions[comparedIndex]!}
+    {const version = $derived(versions[comparedIndex]!)}
     <div class="toolbar">
       <b class="id">{id}</b>
       <span class="ml-auto"></span>

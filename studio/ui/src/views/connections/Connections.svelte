@@ -78,8 +78,8 @@
           </thead>
           <tbody>
             {#each connections as { connection: c, location, serverWide } (connectionKey(c))}
-              {@const dependents = dependentTasks(c)}
-              {@const testRun = testRuns.get(connectionKey(c))}
+              {const dependents = $derived(dependentTasks(c))}
+              {const testRun = $derived(testRuns.get(connectionKey(c)))}
               <tr>
                 <td class="wrap-anywhere">
                   <b>{c.Name}</b>

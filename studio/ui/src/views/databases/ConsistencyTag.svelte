@@ -6,4 +6,4 @@
   let { mode }: { mode: Database["ConsistencyMode"] } = $props();
 </script>
 
-<span class="tag" class:success={mode === "Strict"} title={MODE_DESCRIPTIONS[mode]}>{mode}</span>
+<span class={["tag", { success: mode === "Strict" }]} title={MODE_DESCRIPTIONS[mode]}>{mode}</span>

@@ -148,7 +148,7 @@
         </thead>
         <tbody>
           {#each databases as database (database.Name)}
-            {@const stats = statsByName[database.Name]}
+            {const stats = $derived(statsByName[database.Name])}
             <tr>
               <td>
                 <div class="database">
@@ -174,8 +174,8 @@
                 <td><span class="tag error">Error</span></td>
                 <td colspan="3" class="error">{stats}</td>
               {:else if stats}
-                {@const staleCount = stats.Indexes.filter((i) => i.IsStale).length}
-                {@const erroredCount = stats.Indexes.filter((i) => i.State === "Error").length}
+                {const staleCount = $derived(stats.Indexes.filter((i) => i.IsStale).length)}
+                {const erroredCount = $derived(stats.Indexes.filter((i) => i.State === "Error").length)}
                 <td>
                   <span class="tag success">Online</span>
                   {#if database.RestoredFrom?.TasksOff}<a
@@ -227,7 +227,7 @@
 
 {#if creating}<NewDatabase close={() => (creating = false)} />{/if}
 {#if deleting}
-  {@const stats = statsByName[deleting]}
+  {const stats = $derived(statsByName[deleting])}
   <Confirm
     title="Delete {deleting}?"
     confirmLabel="Delete database"

@@ -47,7 +47,7 @@
             <td><NodeBadge tag={r.tag} {nodes} /></td>
             <td>{r.role}</td>
             <td>{r.state?.label ?? "Unknown"}</td>
-            <td class:error={!r.remains}>{r.remains ? "Stays" : "Will be deleted"}</td>
+            <td class={{ error: !r.remains }}>{r.remains ? "Stays" : "Will be deleted"}</td>
           </tr>
         {/each}
       </tbody>
@@ -55,7 +55,7 @@
   </HorizontalScroll>
   {#if remainingNodes.length}<p>The database stays available on {joinWithAnd(remainingNodes)}.</p>
   {:else if node}
-    {@const isHealthy = replicas.some((r) => r.tag === node && r.healthy)}
+    {const isHealthy = $derived(replicas.some((r) => r.tag === node && r.healthy))}
     <p class="error">
       <b>{isHealthy ? "This is the last healthy copy." : "No healthy copy is left."}</b> No other member is available right now.
     </p>

@@ -151,9 +151,7 @@
           {#if change.Diff && change.Action !== "Keep"}
             <div class="diff">
               {#each change.Diff.trimEnd().split("\n").slice(2) as line, i (i)}<pre
-                  class:muted={line[0] === "@"}
-                  class:added={line[0] === "+"}
-                  class:removed={line[0] === "-"}>{line}</pre>{/each}
+                  class={{ muted: line[0] === "@", added: line[0] === "+", removed: line[0] === "-" }}>{line}</pre>{/each}
             </div>
           {/if}
         </section>

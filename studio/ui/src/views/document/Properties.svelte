@@ -11,7 +11,7 @@
 </script>
 
 {#if stored}
-  {@const metadata = stored.metadata}
+  {const metadata = $derived(stored.metadata)}
   <dl>
     <dt>ID</dt>
     <dd>{metadata["@id"]} <button class="button ghost" onclick={() => copy(metadata["@id"])}>Copy</button></dd>

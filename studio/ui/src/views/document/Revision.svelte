@@ -33,7 +33,7 @@
       {#if revision && may("write")}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
     </div>
     {#if revision}
-      {@const deleted = revision.metadata["@flags"]?.includes("DeleteRevision")}
+      {const deleted = $derived(revision.metadata["@flags"]?.includes("DeleteRevision"))}
       <DiffView
         before={deleted ? "" : revision.text}
         value={draft.stored?.text ?? ""}

@@ -45,7 +45,7 @@
 {#if failure}<ErrorMessage error={failure} />{/if}
 <ul>
   {#each revisions as metadata (metadata["@change-vector"])}
-    {@const changeVector = metadata["@change-vector"]}
+    {const changeVector = $derived(metadata["@change-vector"])}
     <li>
       <button aria-pressed={changeVector === currentRoute.query.revision} onclick={() => setQuery({ revision: changeVector })}>
         <span>{formatTime(metadata["@last-modified"])}</span>

@@ -33,7 +33,7 @@
 {/snippet}
 
 {#if !visibleItems.some(({ id }) => isLink(id))}
-  <span class:muted={value === "null"}>{abbreviate(value)}</span>
+  <span class={{ muted: value === "null" }}>{abbreviate(value)}</span>
 {:else if isStringArray}
   [{#each visibleItems as { json, id }, i (i)}{i > 0 ? ", " : ""}{@render item(json, id)}{/each}{items.length > ITEMS_MAX ? ", …" : ""}]
 {:else}

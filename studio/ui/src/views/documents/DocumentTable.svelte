@@ -272,7 +272,7 @@
       <EmptyDatabase onSampleAdded={pages.refresh} />
     {/if}
   {/if}
-  <div class="rows" class:hidden={isEmpty}>
+  <div class={["rows", { hidden: isEmpty }]}>
     <Grid
       bind:this={grid}
       {order}

@@ -77,9 +77,9 @@
     placeholder="A dry run shows exactly what the script produces from your documents. It sends nothing."
   >
     {#snippet summary({ Documents, deleted })}
-      {@const failed = Documents.filter((d) => d.Error).length}
-      {@const passed = Documents.length - failed}
-      {@const rows = Documents.reduce((sum, d) => sum + (d.Error ? 0 : d.Rows), 0)}
+      {const failed = $derived(Documents.filter((d) => d.Error).length)}
+      {const passed = $derived(Documents.length - failed)}
+      {const rows = $derived(Documents.reduce((sum, d) => sum + (d.Error ? 0 : d.Rows), 0))}
       <b>Nothing is sent.</b>
       <span class="muted">
         {#if Documents.length === 0}These collections have no documents.

@@ -30,13 +30,13 @@
       <table class="data-table">
         <thead>
           <tr>
-            {#each step.Columns ?? [] as name, i (i)}<th class:number={isNumber(rows[0]![i])}>{name}</th>{/each}
+            {#each step.Columns ?? [] as name, i (i)}<th class={{ number: isNumber(rows[0]![i]) }}>{name}</th>{/each}
           </tr>
         </thead>
         <tbody>
           {#each rows as row, i (i)}
             <tr>
-              {#each row as value, j (j)}<td class:number={isNumber(value)} class:muted={value === "null"}>
+              {#each row as value, j (j)}<td class={{ number: isNumber(value), muted: value === "null" }}>
                   <div>{displayValue(value)}</div>
                 </td>{/each}
             </tr>

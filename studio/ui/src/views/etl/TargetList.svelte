@@ -29,13 +29,13 @@
     <h3>{spec.title}</h3>
     {#if may("admin")}
       {#each missing as name (name)}
-        <button class="button" class:warning={spec.required} onclick={() => add(name)}><Plus size={14} /> <span>Add {name}</span></button>
+        <button class={["button", { warning: spec.required }]} onclick={() => add(name)}><Plus size={14} /> <span>Add {name}</span></button>
       {/each}
       <button class="button ghost" onclick={() => add("")}><Plus size={14} /> Add {spec.noun}</button>
     {/if}
   </div>
   {#each targets ?? [] as target, i (target)}
-    {@const label = `${spec.noun} ${i + 1}`}
+    {const label = $derived(`${spec.noun} ${i + 1}`)}
     <div class="row">
       <input class="input name" aria-label="Name of {label}" placeholder="Name" autocomplete="off" bind:value={target[spec.name]} />
       {#if spec.id}

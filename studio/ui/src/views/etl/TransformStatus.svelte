@@ -80,7 +80,7 @@
                   <td class="start">{formatTime(batch.Start)}</td>
                   <td class="number">{formatCount(batch.Documents)}</td>
                   <td class="number">{formatCount(batch.Rows)}</td>
-                  <td class="number" class:error={batch.Failed}>{formatCount(batch.Failed)}</td>
+                  <td class={["number", { error: batch.Failed }]}>{formatCount(batch.Failed)}</td>
                   <td class="number">{formatBytes(batch.Bytes)}</td>
                   <td class="number">{formatDuration(batch.TransformMs)}</td>
                   <td class="number">{formatDuration(batch.LoadMs)}</td>

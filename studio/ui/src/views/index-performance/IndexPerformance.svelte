@@ -183,7 +183,7 @@
                 <td class="number">{formatCount(batch.documents)}</td>
                 <td class="number">{formatBytes(batch.size)}</td>
                 <td class="number">{formatDuration(busyTime(batch))}</td>
-                <td class:error={batch.error}>{batch.error ?? END_REASONS[batch.endedBy]}</td>
+                <td class={{ error: batch.error }}>{batch.error ?? END_REASONS[batch.endedBy]}</td>
               </tr>
             {/each}
           </tbody>

@@ -135,7 +135,7 @@
       </thead>
       <tbody>
         {#each visibleIndexes as index (index.Name)}
-          {@const progress = indexProgress(index)}
+          {const progress = $derived(indexProgress(index))}
           <tr>
             {#if may("admin")}<td>
                 <input

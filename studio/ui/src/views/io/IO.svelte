@@ -180,7 +180,7 @@
       {/each}
       {#snippet tooltip()}
         {#each hoveredEvents.slice(0, 4) as event (event.sequence)}
-          <p class:error={event.failed}>
+          <p class={{ error: event.failed }}>
             <b>{EVENT_TYPES[event.type]?.name}</b>
             {event.size ? formatBytes(event.size) : ""} in {formatDuration(event.duration)}{event.failed ? ", failed" : ""}<br /><span
               class="muted small"
@@ -246,7 +246,7 @@
                   {formatClock(event.start)}
                 </button>
               </td>
-              <td class:error={event.failed}>{EVENT_TYPES[event.type]?.name}{event.failed ? ", failed" : ""}</td>
+              <td class={{ error: event.failed }}>{EVENT_TYPES[event.type]?.name}{event.failed ? ", failed" : ""}</td>
               <td class="name">{environmentTitle(env)}</td>
               <td class="file" title={event.file}>{event.file}</td>
               <td class="number">{event.size ? formatBytes(event.size) : ""}</td>

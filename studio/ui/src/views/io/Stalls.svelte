@@ -52,7 +52,7 @@
     </thead>
     <tbody>
       {#each stalls.value?.Stalls ?? [] as stall, i (i)}
-        {@const [name, explanation] = CAUSES[stall.Cause] ?? [stall.Cause, ""]}
+        {const [name, explanation] = $derived(CAUSES[stall.Cause] ?? [stall.Cause, ""])}
         <tr>
           <td>
             <button class="link" onclick={() => show(parseTimestamp(stall.Start), stall.Duration)}>

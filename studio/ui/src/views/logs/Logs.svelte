@@ -119,7 +119,7 @@
   {#if column.key === "time"}{formatTime(line.At).slice(0, 10)} {formatClock(Date.parse(line.At))}
   {:else if column.key === "level"}<b class="tag {LEVELS[line.Level]?.kind}">{LEVELS[line.Level]?.name ?? line.Level}</b>
   {:else}
-    {@const { message, fields } = parseLine(line)}
+    {const { message, fields } = $derived(parseLine(line))}
     {message}
     {#each fields as [name, value], i (i)}<code><i>{name}</i> {value}</code>{/each}
   {/if}

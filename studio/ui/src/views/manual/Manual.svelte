@@ -59,7 +59,7 @@
   svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a
   link fires a click)
 -->
-<div class="view" class:nav-open={showList} onclick={onLinkClick}>
+<div class={["view", { "nav-open": showList }]} onclick={onLinkClick}>
   <div class="toolbar">
     <button class="button" aria-expanded={showList} onclick={() => (showList = !showList)}>
       {showList ? "Back to the page" : "All pages"}

@@ -30,7 +30,7 @@
 {/snippet}
 
 {#snippet renderLink({ href, tokens }: Tokens.Link)}
-  {@const manualUrl = manualLink(href, path)}
+  {const manualUrl = $derived(manualLink(href, path))}
   {#if manualUrl}<a href={manualUrl}>{@render renderTokens(tokens)}</a>
   {:else if /^https?:\/\//.test(href)}<a {href} target="_blank" rel="noreferrer">{@render renderTokens(tokens)}</a>
   {:else}<span title="In the source code: {href.replace(/^(\.\.\/)+/, '')}">{@render renderTokens(tokens)}</span>{/if}
@@ -43,8 +43,8 @@
 {#snippet cells(row: Tokens.TableCell[])}
   <tr>
     {#each row as cell}
-      {#if cell.header && cell.text}<th class:number={cell.align === "right"}>{@render renderTokens(cell.tokens)}</th>
-      {:else}<td class:number={cell.align === "right"}>{@render renderTokens(cell.tokens)}</td>{/if}
+      {#if cell.header && cell.text}<th class={{ number: cell.align === "right" }}>{@render renderTokens(cell.tokens)}</th>
+      {:else}<td class={{ number: cell.align === "right" }}>{@render renderTokens(cell.tokens)}</td>{/if}
     {/each}
   </tr>
 {/snippet}

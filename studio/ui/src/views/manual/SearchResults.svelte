@@ -14,7 +14,7 @@
 {#await loadSections(pages)}
   <p class="muted">Searching…</p>
 {:then sections}
-  {@const matches = searchSections(sections, query)}
+  {const matches = $derived(searchSections(sections, query))}
   <p class="muted small" role="status">
     {pluralize(matches.length, "result")}{matches.length > SHOWN_MAX ? `; the first ${SHOWN_MAX} are shown` : ""}
   </p>

@@ -68,7 +68,7 @@
       </thead>
       <tbody>
         {#each node.items as item, k (item.number)}
-          <tr class:selected={k === node.expanded || isSelectedDocument(item.document)}>
+          <tr class={{ selected: k === node.expanded || isSelectedDocument(item.document) }}>
             <td>
               {#if node.level > 0}
                 <button class="link" aria-expanded={k === node.expanded} onclick={() => open(item.number)}>
@@ -81,8 +81,8 @@
               {/if}
             </td>
             {#each visibleFields(node) as field (field)}
-              {@const value = item.values.get(field)}
-              <td class:number={isNumber(value)}>{abbreviate(value, 40)}</td>
+              {const value = $derived(item.values.get(field))}
+              <td class={{ number: isNumber(value) }}>{abbreviate(value, 40)}</td>
             {/each}
           </tr>
         {/each}

@@ -45,7 +45,7 @@
   <div class="toolbar">
     <div class="states" role="group" aria-label="State">
       {#each states as s (s.name)}
-        {@const n = s.name ? matching.filter((operation) => operation.State.Status === s.name).length : matching.length}
+        {const n = $derived(s.name ? matching.filter((operation) => operation.State.Status === s.name).length : matching.length)}
         <button class="button ghost" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
           {s.title} <span class="muted">{formatCount(n)}</span>
         </button>

@@ -102,7 +102,7 @@
           </thead>
           <tbody>
             {#each shapeRows.slice(0, shapeLimit) as shape (shape.Id)}
-              {@const percent = Math.round((100 * shape.TotalInMs) / (shapes.value.TotalInMs || 1))}
+              {const percent = $derived(Math.round((100 * shape.TotalInMs) / (shapes.value.TotalInMs || 1)))}
               <tr>
                 <td class="text">
                   {@render query(shape)}

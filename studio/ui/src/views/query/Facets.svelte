@@ -22,11 +22,11 @@
 
 <div class="facets">
   {#each facets as facet (facet.Name)}
-    {@const max = Math.max(1, ...facet.Values.map((v) => v.Count))}
-    {@const usedAggregations = aggregations.filter((aggregation) =>
-      facet.Values.some((v) => v[aggregation] !== null && v[aggregation] !== undefined),
+    {const max = $derived(Math.max(1, ...facet.Values.map((v) => v.Count)))}
+    {const usedAggregations = $derived(
+      aggregations.filter((aggregation) => facet.Values.some((v) => v[aggregation] !== null && v[aggregation] !== undefined)),
     )}
-    {@const hasSeveralFields = facet.Values.some((v) => v.Name !== facet.Values[0]?.Name)}
+    {const hasSeveralFields = $derived(facet.Values.some((v) => v.Name !== facet.Values[0]?.Name))}
     <section class="card">
       <h3>{facet.Name}</h3>
       <table class="data-table">

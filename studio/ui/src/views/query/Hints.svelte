@@ -23,7 +23,7 @@
 <div role="status">
   {#each warnings as warning, i (i)}<p>{warning}</p>{/each}
   {#each hints as hint, i (i)}
-    {@const applyFix = hint.Suggestion ? fix?.(hint) : undefined}
+    {const applyFix = $derived(hint.Suggestion ? fix?.(hint) : undefined)}
     <p>
       <span>{hint.Message}</span>
       {#if applyFix}<button type="button" class="button" onclick={applyFix}>Use {hint.Suggestion}</button>{/if}

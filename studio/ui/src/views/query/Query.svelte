@@ -260,8 +260,8 @@
       {:else if tab!.key === "graph"}
         {#await import("./Graphs.svelte") then { default: Graphs }}<Graphs {graphs} />{:catch e}<ErrorMessage error={e} />{/await}
       {:else if tab!.key === "plan"}
-        {@const name = run!.plan!.IndexName}
-        {@const candidates = run!.plan!.Results.filter((p) => isIndex(p.Index))}
+        {const name = $derived(run!.plan!.IndexName)}
+        {const candidates = $derived(run!.plan!.Results.filter((p) => isIndex(p.Index)))}
         <p class="empty-state">
           {#if !name}
             No index covered this query, so measuring its steps creates an auto-index.

@@ -67,7 +67,7 @@
               </td>
               <td>{parseMode(hub.Mode).toSink ? pathsText(access, access.AllowedHubToSinkPaths) : "Nothing"}</td>
               <td>{parseMode(hub.Mode).toHub ? pathsText(access, access.AllowedSinkToHubPaths) : "Nothing"}</td>
-              <td class:error={parseTimestamp(access.NotAfter) < polled.receivedAt}>{formatTime(access.NotAfter).slice(0, 10)}</td>
+              <td class={{ error: parseTimestamp(access.NotAfter) < polled.receivedAt }}>{formatTime(access.NotAfter).slice(0, 10)}</td>
               <td class="row-actions">
                 <button class="button ghost" aria-label="Edit {access.Name}" onclick={() => (editing = { original: access })}>Edit</button>
                 <button class="button ghost danger" aria-label="Revoke {access.Name}" onclick={() => (revoking = access)}>Revoke</button>

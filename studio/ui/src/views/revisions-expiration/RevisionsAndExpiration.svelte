@@ -117,7 +117,7 @@
             </thead>
             <tbody>
               {#each policies as policy, i (policy.collection)}
-                {@const name = policy.collection || (policies.length > 1 ? "All other collections" : "All collections")}
+                {const name = $derived(policy.collection || (policies.length > 1 ? "All other collections" : "All collections"))}
                 <tr>
                   <td>{name}</td>
                   <td><input type="checkbox" aria-label="Enabled: {name}" bind:checked={policy.enabled} /></td>

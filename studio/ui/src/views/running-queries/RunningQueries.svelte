@@ -66,7 +66,7 @@
 </script>
 
 {#snippet row(q: RunningQuery, isRunning: boolean)}
-  <tr class:muted={!isRunning}>
+  <tr class={{ muted: !isRunning }}>
     <td class="number">{formatDuration(q.DurationInMs)}</td>
     <td title={formatTime(q.StartTime)}>{formatTime(q.StartTime).slice(11)}</td>
     {#if !currentRoute.database}<td><a href={link("running-queries", {}, q.database)}>{q.database}</a></td>{/if}

@@ -98,7 +98,7 @@
   </div>
   {#if failure}<ErrorMessage error={failure} retry={() => attempt++} />{/if}
   {#if schema}
-    {@const total = schema.Sampled}
+    {const total = $derived(schema.Sampled)}
     <div class="body no-padding">
       {#if schema.Truncated}<p class="warning">Some documents are too large or too deeply nested to be described completely.</p>{/if}
       {#if visibleFields.length === 0}
@@ -110,9 +110,9 @@
           <thead><tr><th>Field</th><th>Types</th><th>Present in</th><th>Examples</th></tr></thead>
           <tbody>
             {#each visibleFields.slice(0, rowLimit) as field (field.Path)}
-              {@const { Path: path, Count: presentIn } = field}
-              {@const types = Object.entries(field.Types).sort((a, b) => b[1] - a[1])}
-              <tr class:mixed={isMixed(field)}>
+              {const { Path: path, Count: presentIn } = $derived(field)}
+              {const types = $derived(Object.entries(field.Types).sort((a, b) => b[1] - a[1]))}
+              <tr class={{ mixed: isMixed(field) }}>
                 <td>
                   <div class="list">
                     <a class="mono" href={filterLink({ path, operator: "exists", value: "" })}>{path}</a>

@@ -184,7 +184,7 @@
               <tr>
                 <td><a href={link("index", { name: i.Name })}>{i.Name}</a></td>
                 <td>
-                  {#if i.State !== "Normal"}<span class="tag" class:error={i.State !== "Idle"}>{i.State}</span>
+                  {#if i.State !== "Normal"}<span class={["tag", { error: i.State !== "Idle" }]}>{i.State}</span>
                   {:else if i.Paused}<span class="tag">Paused</span>
                   {:else if i.Stale}<span class="tag warning">Stale</span>
                   {:else}<span class="tag success">Up to date</span>{/if}

@@ -37,8 +37,7 @@
     <svelte:element
       this={box.item.children ? "a" : "div"}
       href={box.item.children ? linkTo(...box.path) : undefined}
-      class="box {box.item.kind}"
-      class:inner={box.inner}
+      class={["box", box.item.kind, { inner: box.inner }]}
       title="{box.item.title}: {formatBytes(box.item.size)}"
       tabindex={box.inner ? -1 : undefined}
       style:transform="translate({box.x}px, {box.y}px)"

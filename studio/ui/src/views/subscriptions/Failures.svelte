@@ -176,8 +176,8 @@
 {/if}
 
 {#if dialog}
-  {@const { action, ids } = dialog}
-  {@const question = `${action === "retry" ? "Retry" : "Discard"} ${pluralize(ids?.length ?? total, noun)}`}
+  {const { action, ids } = $derived(dialog)}
+  {const question = $derived(`${action === "retry" ? "Retry" : "Discard"} ${pluralize(ids?.length ?? total, noun)}`)}
   <Confirm title="{question}?" confirmLabel={question} onConfirm={() => applyAction(action, ids)} {close}>
     {#if action === "retry"}
       <p>Workers get each document again, as it is now.</p>

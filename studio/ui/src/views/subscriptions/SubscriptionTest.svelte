@@ -139,7 +139,7 @@
   </p>
   {#if failure}<div class="failure"><ErrorMessage error={failure} /></div>{/if}
   {#if result}
-    {@const first = result.results.findIndex((r) => r.error === undefined)}
+    {const first = $derived(result.results.findIndex((r) => r.error === undefined))}
     <ul>
       {#each result.results as r, i (r)}
         <li>

@@ -123,9 +123,9 @@
               </thead>
               <tbody>
                 {#each matching.slice(start, start + PAGE_SIZE) as subscription (subscription.SubscriptionId)}
-                  {@const name = subscription.SubscriptionName}
-                  {@const rate = samples.get(subscription.SubscriptionId)?.at(-1)?.rate ?? null}
-                  {@const waiting = subscription.Workers.filter((w) => w.Waiting).length}
+                  {const name = $derived(subscription.SubscriptionName)}
+                  {const rate = $derived(samples.get(subscription.SubscriptionId)?.at(-1)?.rate ?? null)}
+                  {const waiting = $derived(subscription.Workers.filter((w) => w.Waiting).length)}
                   <tr>
                     <td class="name">
                       <a href={link("subscription", { name })}><b>{name}</b></a>
@@ -144,7 +144,7 @@
                       </span>
                     </td>
                     <td class="number" data-label="Workers">
-                      <span class:muted={!subscription.Workers.length}>{formatCount(subscription.Workers.length - waiting)}</span>
+                      <span class={{ muted: !subscription.Workers.length }}>{formatCount(subscription.Workers.length - waiting)}</span>
                       {#if waiting}<div class="muted small">{formatCount(waiting)} waiting</div>{/if}
                     </td>
                     <td class="number lag" data-label="Lag">
@@ -154,7 +154,7 @@
                         <div class="muted small">{formatLagDocuments(subscription.Lag)}</div>{/if}
                     </td>
                     <td class="number" data-label="Per second">
-                      <span class:muted={!rate}>{rate === null ? "–" : formatRate(rate)}</span>
+                      <span class={{ muted: !rate }}>{rate === null ? "–" : formatRate(rate)}</span>
                     </td>
                     <td class="number" data-label="Dead letters">
                       <span class={subscription.DeadLetters ? "tag error" : "muted"}>{formatCount(subscription.DeadLetters)}</span>

@@ -10,7 +10,7 @@
   let { form = false, children }: { form?: boolean; children: Snippet } = $props();
 </script>
 
-<svelte:element this={form ? "fieldset" : "div"} class="stack" class:form disabled={(form && !may("admin")) || undefined}>
+<svelte:element this={form ? "fieldset" : "div"} class={["stack", { form }]} disabled={(form && !may("admin")) || undefined}>
   {@render children()}
 </svelte:element>
 

@@ -133,8 +133,8 @@
 </CardStack>
 
 {#if dialog}
-  {@const { action, id } = dialog}
-  {@const question = `${action === "retry" ? "Retry" : "Discard"} ${pluralize(id === undefined ? total : 1, "dead letter")}`}
+  {const { action, id } = $derived(dialog)}
+  {const question = $derived(`${action === "retry" ? "Retry" : "Discard"} ${pluralize(id === undefined ? total : 1, "dead letter")}`)}
   <Confirm title="{question}?" confirmLabel={question} onConfirm={() => applyAction(action, id)} {close}>
     {#if action === "retry"}<p>The saved script runs on each {noun} again.</p>
     {:else if noun === "message"}<p>The broker doesn't deliver these messages again, so they are lost.</p>

@@ -35,7 +35,7 @@
 </script>
 
 {#await versions then { Results: [latest, ...earlier] }}
-  {@const version = earlier[selected]}
+  {const version = $derived(earlier[selected])}
   {#if latest && version}
     <div class="view">
       <div class="toolbar">

@@ -56,7 +56,7 @@
   }
 </script>
 
-<div class="panes" class:single-pane={!may("admin")} {hidden}>
+<div class={["panes", { "single-pane": !may("admin") }]} {hidden}>
   <div class="scripts">
     <div class="toolbar">
       {#each scripts as { Name, Disabled }, i (i)}

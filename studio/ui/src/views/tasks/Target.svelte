@@ -10,7 +10,7 @@
 </script>
 
 <div class="target {lineStyle}">
-  <i class:outgoing={target.sends} class:incoming={target.receives}></i>
+  <i class={{ outgoing: target.sends, incoming: target.receives }}></i>
   <span class="visually-hidden">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
   <div class="box">
     <target.icon size={16} />

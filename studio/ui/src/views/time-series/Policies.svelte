@@ -36,7 +36,7 @@
           <td></td>
         </tr>
         {#each collection.rollups as rollup, i (rollup)}
-          {@const name = rollup.name || `rollup ${i + 1}`}
+          {const name = $derived(rollup.name || `rollup ${i + 1}`)}
           <tr>
             <td><input class="input name" required aria-label="Name of rollup {i + 1}" bind:value={rollup.name} /></td>
             <td><PeriodInput label="Interval of {name}" bind:period={rollup.interval} /></td>
@@ -53,7 +53,7 @@
       </tbody>
     </table>
   </HorizontalScroll>
-  {#if error}<p class="error" role="alert" use:scrollIntoView>{error}</p>{/if}
+  {#if error}<p class="error" role="alert" {@attach scrollIntoView}>{error}</p>{/if}
   {#if may("admin")}
     <footer>
       <button type="button" class="button" onclick={() => collection.rollups.push(nextRollup(collection))}>Add rollup</button>

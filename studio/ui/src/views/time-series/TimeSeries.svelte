@@ -55,7 +55,7 @@
   save={validateAndSave}
   inlineErrors={submittedCollections.some((text) => message.startsWith(errorPrefix(JSON.parse(text).name)))}
 >
-  {@const draft = configuration.draft!}
+  {const draft = $derived(configuration.draft!)}
   <section>
     <h2>Retention and rollups</h2>
     <p class="muted">

@@ -15,12 +15,7 @@
   <dl>
     <dt>Status</dt>
     <dd>
-      <span
-        class="tag"
-        class:error={isFailed(request)}
-        class:warning={isNotFound(request)}
-        class:success={request.ResponseStatusCode < 400}
-      >
+      <span class={["tag", { error: isFailed(request), warning: isNotFound(request), success: request.ResponseStatusCode < 400 }]}>
         {request.ResponseStatusCode}
       </span>
     </dd>
@@ -28,7 +23,7 @@
     <dd>
       {formatTime(request.TimeStamp).slice(0, 10)}
       {formatClock(Date.parse(request.TimeStamp))}, took
-      <b class:warning={isSlow(request)}>{formatDuration(request.ElapsedMilliseconds)}</b>
+      <b class={{ warning: isSlow(request) }}>{formatDuration(request.ElapsedMilliseconds)}</b>
     </dd>
     <dt>Received</dt>
     <dd>{formatBytes(request.RequestSizeInBytes)}</dd>

@@ -40,7 +40,7 @@
     </div>
     <div>
       <dt>Failed per second</dt>
-      <dd class:error={sum.failed}>{formatRate(sum.failed)}</dd>
+      <dd class={{ error: sum.failed }}>{formatRate(sum.failed)}</dd>
     </div>
     <div>
       <dt>Received</dt>

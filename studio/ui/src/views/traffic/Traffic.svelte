@@ -228,8 +228,8 @@
 {#snippet cell(r: TrafficRequest, column: Column)}
   {#if column.key === "time"}{formatClock(Date.parse(r.TimeStamp))}
   {:else if column.key === "method"}{r.HttpMethod}
-  {:else if column.key === "status"}<span class:error={isFailed(r)} class:warning={isNotFound(r)}>{r.ResponseStatusCode}</span>
-  {:else if column.key === "duration"}<span class:warning={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
+  {:else if column.key === "status"}<span class={{ error: isFailed(r), warning: isNotFound(r) }}>{r.ResponseStatusCode}</span>
+  {:else if column.key === "duration"}<span class={{ warning: isSlow(r) }}>{formatDuration(r.ElapsedMilliseconds)}</span>
   {:else if column.key === "received"}{r.RequestSizeInBytes ? formatBytes(r.RequestSizeInBytes) : ""}
   {:else if column.key === "sent"}{r.ResponseSizeInBytes ? formatBytes(r.ResponseSizeInBytes) : ""}
   {:else if r.CustomInfo}{r.RequestUri.split("?")[0]} <code class="muted">{r.CustomInfo}</code>

@@ -186,7 +186,7 @@
 >
   <div class="body">
     <div class="options">
-      <label class="file" class:drag-over={dragOver}>
+      <label class={["file", { "drag-over": dragOver }]}>
         <Upload size={20} />
         {#if file}
           <span><b>{file.name}</b> <span class="muted">{formatBytes(file.size)}</span></span>
@@ -249,9 +249,9 @@
         </fieldset>
       {/if}
       {#if interruption}
-        {@const { typedUpload, marker, report: stopReport, error } = interruption}
-        {@const importedCount = parseInt(marker) || 0}
-        {@const isDamaged = stopReport?.Message === "The file is damaged."}
+        {const { typedUpload, marker, report: stopReport, error } = $derived(interruption)}
+        {const importedCount = $derived(parseInt(marker) || 0)}
+        {const isDamaged = $derived(stopReport?.Message === "The file is damaged.")}
         <section class="card" aria-label="Interruption">
           <h2>{stopReport ? "Import stopped" : "Import interrupted"}</h2>
           <!--
@@ -280,7 +280,7 @@
           </p>
           {#if stopReport}<TransferReportView report={stopReport} />{/if}
           {#if isUnchanged && !isDamaged}
-            {@const shouldSkipInvalid = !!stopReport?.ProblemCount && !skipInvalid}
+            {const shouldSkipInvalid = $derived(!!stopReport?.ProblemCount && !skipInvalid)}
             <p>
               <button
                 class="button"

@@ -33,8 +33,8 @@
       <thead><tr><th>Column</th><th>Field</th><th>Type</th><th>Samples</th></tr></thead>
       <tbody>
         {#each report.Columns as column (column.Header)}
-          {@const type = findOverride(column.Header)?.type ?? ""}
-          <tr class:muted={column.Type === "skip"}>
+          {const type = $derived(findOverride(column.Header)?.type ?? "")}
+          <tr class={{ muted: column.Type === "skip" }}>
             <td>{truncate(column.Header)}</td>
             <td>
               <input
@@ -85,7 +85,7 @@
             <td class="mono small">{doc["@metadata"]["@id"]}</td>
             <td>{doc["@metadata"]["@collection"] ?? "@empty"}</td>
             {#each visibleFields as name (name)}
-              <td class="mono small" class:text={typeof doc[name] === "string"}>
+              <td class={["mono small", { text: typeof doc[name] === "string" }]}>
                 {Object.hasOwn(doc, name) ? truncate(JSON.stringify(doc[name])) : ""}
               </td>
             {/each}

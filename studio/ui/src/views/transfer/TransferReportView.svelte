@@ -46,7 +46,7 @@
           <td class="number">{formatCount(counts.ReadCount)}</td>
           <td class="number">{formatCount(counts.WrittenCount)}</td>
           <td class="number">{formatCount(counts.SkippedCount)}</td>
-          <td class="number" class:error={counts.ErroredCount}>{formatCount(counts.ErroredCount)}</td>
+          <td class={["number", { error: counts.ErroredCount }]}>{formatCount(counts.ErroredCount)}</td>
         </tr>
       {/each}
     </tbody>

@@ -34,7 +34,7 @@
 </script>
 
 <ConfigurationForm {configuration} {save}>
-  {@const draft = configuration.draft!}
+  {const draft = $derived(configuration.draft!)}
   <section>
     <h2>Schema validation</h2>
     <p class="muted">

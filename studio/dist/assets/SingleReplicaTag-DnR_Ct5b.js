@@ -1,1 +1,0 @@
-import{$t as e,Gn as t,Kn as n,Mn as r,xn as i,yn as a}from"./index-CtL-slhN.js";var o=i(`<span class="tag warning">One replica</span>`);function s(i,s){n(s,!0);var c=o();r(t=>e(c,`title`,`Only node ${t??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),a(i,c),t()}export{s as t};

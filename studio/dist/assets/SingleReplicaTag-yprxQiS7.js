@@ -1,0 +1,1 @@
+import{Gn as e,Kn as t,Mn as n,Qt as r,bn as i,vn as a}from"./index-BRz5YtS5.js";var o=i(`<span class="tag warning">One replica</span>`);function s(i,s){t(s,!0);var c=o();n(e=>r(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),a(i,c),e()}export{s as t};

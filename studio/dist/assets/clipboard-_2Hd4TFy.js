@@ -1,0 +1,1 @@
+import{_ as e,b as t}from"./index-BRz5YtS5.js";async function n(n){try{await navigator.clipboard.writeText(n),t(`Copied.`)}catch{e(`Couldn't copy to the clipboard. Select the text and copy it manually.`)}}export{n as t};

@@ -1,1 +1,0 @@
-import{_ as e,b as t}from"./index-CtL-slhN.js";async function n(n){try{await navigator.clipboard.writeText(n),t(`Copied.`)}catch{e(`Couldn't copy to the clipboard. Select the text and copy it manually.`)}}export{n as t};

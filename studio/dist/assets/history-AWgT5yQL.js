@@ -1,0 +1,17 @@
+import{Cn as e,Fn as t,Gn as n,Jn as T,Kn as C,Ln as S,Mn as w,Rn as x,X as c,Z as l,_,_n as d,bn as f,hn as p,ht as m,nt as h,pt as g,qn as u,v,vn as y,vt as b}from"./index-BRz5YtS5.js";import{s}from"./subscriptions-D3rP511r.js";import{a,i,o,r,s as E,t as D}from"./code-CA7qKeN0.js";var O=e=>`rookery subscribe ${o(`${e.url}/${encodeURIComponent(e.database)}`)}${i(e)?` --cert client.pem --ca ca.pem`:``}`,k=(e,t)=>`${O(e)} ${o(t)}`,A=(e,t)=>[{key:`rookery`,title:`rookery`,text:`${O(e)} \\
+  --name ${o(t)}`},{key:`curl`,title:`curl`,text:D(e,`subscriptions/stream?name=${encodeURIComponent(t)}`,`-sSNL`)},{key:`node`,title:`Node.js`,text:`${a(e)}
+const worker = store.subscriptions.getSubscriptionWorker({
+  subscriptionName: ${E(t)},
+});
+worker.on("error", console.error);
+worker.on("batch", (batch, acknowledge) => {
+  for (const item of batch.items) console.log(item.id);
+  acknowledge();
+});`},{key:`go`,title:`Go`,text:`${r(e)}
+return client.Consume(ctx, store, ${E(t)}, client.WorkerOptions{},
+	func(ctx context.Context, b *client.Batch[map[string]any]) error {
+		for _, item := range b.Items {
+			fmt.Println(item.ID)
+		}
+		return nil // acknowledges the batch
+	})`}],j=e=>e.Disabled?`Enable`:`Disable`;async function M(e){let t=j(e).toLowerCase();try{await b(s(`update`),{body:{Id:e.SubscriptionId,Disabled:!e.Disabled}}),v(`${e.SubscriptionName} ${t}d.`)}catch(n){_(n,`Couldn't ${t} ${e.SubscriptionName}`)}}var N=1e3;async function P(e,t,n){let T=async n=>(await b(s(`dead-letters/${t}`),{query:{name:e},body:n})).Count;if(n===`Dead`)return T({All:!0});let C=n===`Retrying`?await F(e):n,S=0;for(let e=0;e<C.length;e+=N)S+=await T({Ids:C.slice(e,e+N)});return S}async function F(e){let t=new Set;for(let n=0,T=1/0;n<T;){let C=await m(s(`dead-letters`),{query:{name:e,state:`Retrying`,start:n,pageSize:N}});for(let{Id:e}of C.Results)t.add(e);n+=C.Results.length,T=C.Results.length?Math.min(T,C.TotalResults):0}return[...t]}var I=f(`<p class="svelte-1gjbe9h"><b> </b> <!> Your documents don't change.</p>`);function L(c,_){C(_,!0),h(c,{title:`Delete subscription?`,confirmLabel:`Delete subscription`,onConfirm:async function(){let e=_.subscription.SubscriptionName;await g(s(),{query:{taskName:e}}),v(`${e} deleted.`),await _.onDeleted()},get close(){return _.close},children:(n,C)=>{var c=I(),f=t(c),m=S(f,!0),h=x(f),g=x(h),v=t=>{var n=e();w(e=>d(n,`This disconnects ${e??``}.`),[()=>l(_.subscription.Workers.length,`worker`)]),y(t,n)};p(g,e=>{_.subscription.Workers.length&&e(v)}),u(),T(c),w(e=>{d(m,_.subscription.SubscriptionName),d(h,` will be deleted with its position${e??``}. `)},[()=>_.subscription.DeadLetters?` and ${l(_.subscription.DeadLetters,`dead letter`)}`:``]),y(n,c)},$$slots:{default:!0}}),n()}var R=15;function z(e,t,n,T){let C=e.at(-1);if(C&&n<=C.at)return e;let S={at:n,owner:t.Owner,delivered:t.Delivered,documents:t.Lag?.Documents??null,seconds:t.Lag?.Seconds??null,rate:null},w=e.filter(e=>e===C||n-e.at<=T);if(C&&n-C.at>R)return[...w,{...C,at:C.at+1,documents:null,seconds:null,rate:null},S];let x=S;for(let e=w.length-1;e>=0&&n-x.at<5;e--){let t=w[e];if(t.owner!==S.owner||t.delivered>x.delivered||x.at-t.at>R/2)break;S.rate=(S.delivered-t.delivered)/(n-t.at),x=t}return[...w,S]}async function B(e,t){let{Time:n,Owner:T,Results:C}=await m(s(`history`),{query:{name:e},signal:t}),S=c(n)-Date.now();return C.reduce((e,t)=>z(e,{...t,Owner:T},(c(t.Time)-S)/1e3,1/0),[])}export{M as a,k as c,P as i,B as n,j as o,L as r,A as s,z as t};

@@ -1,1 +1,0 @@
-import{ht as e}from"./index-CtL-slhN.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,0 +1,1 @@
+import{ht as e}from"./index-BRz5YtS5.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,1 +1,0 @@
-import{s as e,u as t}from"./index-CtL-slhN.js";var n=e=>e.replace(/^./,e=>e.toUpperCase()),r=r=>n(e[r]?.[1]??t(r)),i=Object.keys(e).map(e=>({name:e,title:r(e)}));export{r as n,i as t};

@@ -1,0 +1,1 @@
+import{s as e,u as t}from"./index-BRz5YtS5.js";var n=n=>(e[n]?.[1]??t(n)).replace(/^./,e=>e.toUpperCase()),r=Object.keys(e).map(e=>({name:e,title:n(e)}));export{n,r as t};
