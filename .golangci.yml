@@ -110,6 +110,8 @@ linters:
           msg: wait for the event itself, with a channel, a ticker or a condition
         - pattern: ^fmt\.Print(|f|ln)$
           msg: print to a writer from the caller; only commands may use standard output
+        - pattern: ^(strings|unicode)\.To(Lower|Upper)$
+          msg: use package unicode15, so that stored names do not depend on the Go release
         - pattern: ^print(|ln)$
           msg: use the *slog.Logger that was passed to the constructor
 
@@ -162,6 +164,13 @@ linters:
       - path: ^(cmd|bench|tools)/
         linters: [forbidigo]
         text: fmt\.Print
+      # Only the server stores names.
+      - path-except: ^internal/
+        linters: [forbidigo]
+        text: package unicode15
+      - path: (_test\.go$|^internal/base/unicode15/)
+        linters: [forbidigo]
+        text: package unicode15
       # End-to-end tests poll a separate process.
       - path: ^test/e2e/
         linters: [forbidigo]
@@ -170,6 +179,9 @@ linters:
       - path: (_test\.go$|^(cmd|bench|test)/)
         linters: [errcheck]
         text: (Close|Remove|RemoveAll|Rollback|Fprint\w*)` is not checked
+      # S2 is part of the formats of journals and backups.
+      - linters: [staticcheck]
+        text: s2\.Encode is deprecated
       # A test may handle only the enum values that it covers.
       - path: _test\.go$
         linters: [exhaustive]

@@ -166,7 +166,7 @@ golden: ## rewrite the golden files; review the diff
 ## --- the Studio
 
 %/node_modules/.package-lock.json: %/package-lock.json %/package.json
-	command -v npm >/dev/null || { echo "the end-to-end tests and the Studio need Node.js 20.19 or newer, with npm"; exit 1; }
+	command -v npm >/dev/null || { echo "the end-to-end tests and the Studio need Node.js 26 or newer, with npm"; exit 1; }
 	cd $* && npm ci
 	touch $@
 

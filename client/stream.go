@@ -169,7 +169,7 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 func streamArray[T any](resp *response, property string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var err error
-		resp.body, err = jsonstream.ForEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
+		resp.body, err = jsonstream.ForEachInProperty(resp.stream, property, func(text json.RawMessage) error {
 			item, err := parse(text)
 			if err == nil && !yield(item, nil) {
 				err = errStopped

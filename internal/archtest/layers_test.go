@@ -27,7 +27,7 @@ type forbiddenDeps map[string][]string
 // alwaysAllowed lists the packages that every package may import.
 var alwaysAllowed = []string{
 	"internal/base/fault", "internal/base/invariant", "internal/base/memory", "internal/base/mutation", "internal/base/spill",
-	"internal/base/quarantine", "internal/base/cores",
+	"internal/base/quarantine", "internal/base/cores", "internal/base/unicode15",
 }
 
 // layerOrder lists the directories of internal from the top layer down. A package must not import

@@ -36,7 +36,7 @@ func formatPending(t failer, c *cluster.Cluster, name string, afterIndex uint64)
 			}
 			fmt.Fprintf(&b, "%d:", p.Index)
 			for _, d := range p.Documents {
-				fmt.Fprintf(&b, " %s%s", d.ID, d.Document)
+				fmt.Fprintf(&b, " %s%s", d.ID, string(d.Document))
 			}
 			b.WriteString("\n")
 		}

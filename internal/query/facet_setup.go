@@ -2,9 +2,9 @@ package query
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -74,7 +74,7 @@ func (t *translator) addAggregations(target *facet, o options) {
 	functions, _ := o.get("Aggregations")
 	for i := range functions.Len() {
 		name, fields := functions.Entry(i)
-		function := strings.ToLower(name.Str())
+		function := unicode15.ToLower(name.Str())
 		if function == "average" {
 			function = "avg"
 		}

@@ -1,10 +1,10 @@
 package query
 
-import "strings"
+import "github.com/rookerydb/rookery/internal/base/unicode15"
 
 // fold returns s in the form in which IDs and collection names are compared: each character is
 // lowercased on its own, as in the keys of the document store.
-func fold(s string) string { return strings.ToLower(s) }
+func fold(s string) string { return unicode15.ToLower(s) }
 
 // distinctIDs removes duplicates from ids in place, ignoring case and preserving order.
 func distinctIDs(ids []string) []string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -138,7 +139,7 @@ func (pl *planner) planSeriesInclude(x *rql.IncludeTimeSeries) seriesInclude {
 
 // timeUnit parses the name of a time unit as clients write it, such as 'Month'.
 func (pl *planner) timeUnit(v rql.Value) rql.TimeUnit {
-	text := strings.ToLower(pl.stringOperand(v).text)
+	text := unicode15.ToLower(pl.stringOperand(v).text)
 	for u := rql.Millisecond; u <= rql.Year; u++ {
 		if text == u.String() || text == u.String()+"s" {
 			return u

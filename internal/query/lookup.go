@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -35,7 +36,7 @@ func (pl *planner) planLookup(q *rql.Query, where rql.Condition, order []rql.Ord
 	t := &translator{planner: pl}
 	pl.lookupTranslator = t
 	t.namesAutoIndex = pl.namesIndex &&
-		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
+		strings.HasPrefix(unicode15.ToLower(q.From.Name), unicode15.ToLower(index.AutoPrefix)) &&
 		!strings.Contains(q.From.Name, "ReducedBy")
 	if !pl.namesIndex {
 		t.requirements = &index.Requirements{Collection: q.From.Name, Analyzer: pl.env.SearchAnalyzer}

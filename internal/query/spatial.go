@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/geo"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -50,7 +51,7 @@ func (t *translator) evalDistanceUnit(optionalArgs []rql.Value) inverted.Unit {
 		return inverted.UnitDefault
 	}
 	text, given := t.evalText(optionalArgs[0])
-	switch strings.ToLower(text) {
+	switch unicode15.ToLower(text) {
 	case "miles":
 		return inverted.Miles
 	case "kilometers", "kilometres":

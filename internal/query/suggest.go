@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -40,7 +41,7 @@ func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: cmp.Or(o.integer("PageSize", 0), 15),
 		MorePopular: strings.EqualFold(o.text("SortMode", "Popularity"), "Popularity"),
 	}
-	switch strings.ToLower(o.text("Distance", "")) {
+	switch unicode15.ToLower(o.text("Distance", "")) {
 	case "", "none", "default", "levenshtein":
 	case "jarowinkler":
 		s.fuzzy.Distance = inverted.JaroWinkler

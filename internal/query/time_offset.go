@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/expr"
 )
 
@@ -42,7 +43,7 @@ type timeOffset struct {
 // parseTimeOffset parses an optional sign, followed by amounts of units from the largest to the
 // smallest. It ignores case, and spaces between the parts.
 func parseTimeOffset(text string) (o timeOffset, ok bool) {
-	rest, isPast := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "-")
+	rest, isPast := strings.CutPrefix(unicode15.ToLower(strings.TrimSpace(text)), "-")
 	if !isPast {
 		rest = strings.TrimPrefix(rest, "+")
 	}

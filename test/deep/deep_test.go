@@ -72,7 +72,7 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 			t.Errorf("%s: hasChanged() = %v, %v; want %v", situation, got, err, want)
 		}
 	}
-	write("go.mod", "module example.org/m\n\ngo 1.26\n")
+	write("go.mod", "module example.org/m\n\ngo 1.27\n")
 	write("a/a.go", "package a\n\nimport _ \"example.org/m/b\"\n")
 	write("b/b.go", "package b\n")
 	commit("2024-05-01T12:00:00Z")

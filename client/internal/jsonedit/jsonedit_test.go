@@ -46,7 +46,7 @@ func TestDifferences_ListsChangedPaths(t *testing.T) {
 		diffs, err := jsonedit.Differences([]byte(before), []byte(after))
 		var got []string
 		for _, d := range diffs {
-			got = append(got, fmt.Sprintf("%s: %s -> %s", d.Path, d.Old, d.New))
+			got = append(got, fmt.Sprintf("%s: %s -> %s", d.Path, string(d.Old), string(d.New)))
 		}
 		if diff := cmp.Diff(got, want); diff != "" || err != nil {
 			t.Errorf("Differences(%s, %s): error %v (-got +want):\n%s", before, after, err, diff)

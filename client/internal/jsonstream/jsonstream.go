@@ -3,64 +3,67 @@ package jsonstream
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 )
 
-// ForEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
-// named property. It returns the object without that property, or the first error.
-func ForEachInProperty(dec *json.Decoder, property string, fn func(json.RawMessage) error) ([]byte, error) {
-	if err := expectDelim(dec, json.Delim('{')); err != nil {
+// ForEachInProperty reads a JSON object from r, and calls fn for each element of the array in the
+// named property. It returns the object without that property, or the first error. The error for a
+// truncated object wraps io.ErrUnexpectedEOF.
+func ForEachInProperty(r io.Reader, property string, fn func(json.RawMessage) error) ([]byte, error) {
+	dec := jsontext.NewDecoder(r, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if err := expectDelim(dec, jsontext.BeginObject); err != nil {
 		return nil, err
 	}
 	others := map[string]json.RawMessage{}
-	for dec.More() {
-		name, err := dec.Token()
+	for dec.PeekKind() != '}' {
+		token, err := dec.ReadToken()
 		if err != nil {
 			return nil, err
 		}
-		if name != property {
-			var skipped json.RawMessage
-			if err := dec.Decode(&skipped); err != nil {
-				return nil, UnexpectedEOF(err)
-			}
-			others[fmt.Sprint(name)] = skipped
-			continue
+		if name := token.String(); name == property {
+			err = forEachElement(dec, fn)
+		} else {
+			others[name], err = readValue(dec)
 		}
-		if err := forEachElement(dec, fn); err != nil {
+		if err != nil {
 			return nil, err
 		}
-	}
-	if err := expectDelim(dec, json.Delim('}')); err != nil {
-		return nil, err
 	}
 	return json.Marshal(others)
 }
 
 // forEachElement reads a JSON array from dec, and calls fn for each element.
-func forEachElement(dec *json.Decoder, fn func(json.RawMessage) error) error {
-	if err := expectDelim(dec, json.Delim('[')); err != nil {
+func forEachElement(dec *jsontext.Decoder, fn func(json.RawMessage) error) error {
+	if err := expectDelim(dec, jsontext.BeginArray); err != nil {
 		return err
 	}
-	for dec.More() {
-		var text json.RawMessage
-		if err := dec.Decode(&text); err != nil {
-			return UnexpectedEOF(err)
+	for dec.PeekKind() != ']' {
+		text, err := readValue(dec)
+		if err != nil {
+			return err
 		}
 		if err := fn(text); err != nil {
 			return err
 		}
 	}
-	return expectDelim(dec, json.Delim(']'))
+	return expectDelim(dec, jsontext.EndArray)
 }
 
-func expectDelim(dec *json.Decoder, want json.Delim) error {
-	got, err := dec.Token()
+// readValue returns a copy of the next value, because dec reuses its buffer.
+func readValue(dec *jsontext.Decoder) (json.RawMessage, error) {
+	text, err := dec.ReadValue()
+	return text.Clone(), err
+}
+
+func expectDelim(dec *jsontext.Decoder, want jsontext.Token) error {
+	got, err := dec.ReadToken()
 	if err != nil {
 		return UnexpectedEOF(err)
 	}
-	if got != want {
+	if got.Kind() != want.Kind() {
 		return fmt.Errorf("expected %v, got %v", want, got)
 	}
 	return nil

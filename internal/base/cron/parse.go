@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // textBytesMax limits the length of an expression. It is enough for an expression that lists every
@@ -114,7 +115,7 @@ func parse(text string) (s Schedule, err *SyntaxError) {
 	}
 	switch {
 	case len(tokens) == 1 && tokens[0].text[0] == '@':
-		if expansion, ok := shortcuts[strings.ToLower(tokens[0].text)]; ok {
+		if expansion, ok := shortcuts[unicode15.ToLower(tokens[0].text)]; ok {
 			return parse(expansion)
 		}
 		return s, tokens[0].syntaxError("unknown shortcut", "use @hourly, @daily, @weekly, @monthly or @yearly")
@@ -201,7 +202,7 @@ func (f *field) parseRange(span token, hasStep bool) (low, high int, err *Syntax
 }
 
 func (f *field) parseValue(tok token) (int, *SyntaxError) {
-	if i := slices.Index(f.names, strings.ToUpper(tok.text)); i >= 0 {
+	if i := slices.Index(f.names, unicode15.ToUpper(tok.text)); i >= 0 {
 		return f.low + i, nil
 	}
 	if n, err := strconv.ParseUint(tok.text, 10, 8); err == nil && int(n) >= f.low && int(n) <= f.high {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 const (
@@ -169,7 +170,7 @@ func (r Rule) matches(host string, addr netip.Addr) bool {
 	return canonicalHost(host) == r.name || r.name[0] == '.' && strings.HasSuffix(canonicalHost(host), r.name)
 }
 
-func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
+func canonicalHost(name string) string { return strings.TrimSuffix(unicode15.ToLower(name), ".") }
 
 // RefusedError reports a destination that the policy does not allow.
 type RefusedError struct {

@@ -1,6 +1,6 @@
 package jsondoc
 
-import "strings"
+import "github.com/rookerydb/rookery/internal/base/unicode15"
 
 const (
 	hintComment       = "JSON has no comments"
@@ -56,13 +56,13 @@ func (p *Parser) valueHint(i int) string {
 	case '.':
 		return "write a zero before the point"
 	}
-	switch word := p.word(i); strings.ToLower(word) {
+	switch word := p.word(i); unicode15.ToLower(word) {
 	case "":
 		return ""
 	case "nan", "infinity", "inf":
 		return hintNaN
 	case "true", "false", "null":
-		return "write " + strings.ToLower(word) + " in lower case"
+		return "write " + unicode15.ToLower(word) + " in lower case"
 	case "none", "nil", "undefined":
 		return "write null"
 	}
@@ -129,7 +129,7 @@ func (p *Parser) endHint(i int) string {
 
 // numberHint returns the hint for the token at offset i, which follows a minus sign.
 func (p *Parser) numberHint(i int) string {
-	switch strings.ToLower(p.word(i)) {
+	switch unicode15.ToLower(p.word(i)) {
 	case "infinity", "inf", "nan":
 		return hintNaN
 	}

@@ -14,11 +14,11 @@ import (
 	"regexp"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 const (
@@ -34,7 +34,7 @@ func FoldRune(r rune) rune {
 	if r == 'ı' {
 		return r
 	}
-	return unicode.ToLower(unicode.ToUpper(r))
+	return unicode15.ToLowerRune(unicode15.ToUpperRune(r))
 }
 
 // FoldCase applies FoldRune to each character of s.

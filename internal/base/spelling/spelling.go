@@ -8,14 +8,14 @@
 // characters rather than bytes, and counts a transposition as two edits.
 package spelling
 
-import "strings"
+import "github.com/rookerydb/rookery/internal/base/unicode15"
 
 // Nearest returns the candidate with the smallest edit distance from word, or "" if none is within
 // editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
 	// Convert to lower case before comparing lengths, because the conversion can change the length
 	// in bytes.
-	word = strings.ToLower(word)
+	word = unicode15.ToLower(word)
 	bestDistance, best := editsMax+1, ""
 	for _, c := range candidates {
 		if d := len(word) - len(c); d >= bestDistance || -d >= bestDistance {
@@ -32,7 +32,7 @@ func Nearest(word string, editsMax int, candidates ...string) string {
 // deletions, substitutions and transpositions of adjacent bytes that turn a into b. This is the
 // optimal string alignment distance (Damerau 1964, as in Boytsov 2011, section 2.2).
 func Distance(a, b string) int {
-	a, b = strings.ToLower(a), strings.ToLower(b)
+	a, b = unicode15.ToLower(a), unicode15.ToLower(b)
 	prevPrev, prev, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range prev {
 		prev[j] = j

@@ -1,6 +1,10 @@
 package spelling
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
+)
 
 // suggestBytesMax limits the length of the names whose edit distance is computed, because that
 // takes quadratic time.
@@ -13,7 +17,7 @@ var separatorRemover = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 // candidates by the kind of mistake (see caseDiffers). Ties go to the earlier candidate. A
 // candidate that equals word is never suggested.
 func Suggest(word string, candidates ...string) string {
-	normalize := func(s string) string { return separatorRemover.Replace(strings.ToLower(s)) }
+	normalize := func(s string) string { return separatorRemover.Replace(unicode15.ToLower(s)) }
 	suggestion, bestRank, w := "", unrelated, normalize(word)
 	for _, candidate := range candidates {
 		rank := rankMatch(w, normalize(candidate))

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // AppendPart appends one component of the date in text to dst, as JSON. The components have their
@@ -23,13 +25,13 @@ func AppendPart(dst, text []byte, name string) (_ []byte, ok bool) {
 		return dst, false
 	}
 	at = at.UTC()
-	switch strings.ToLower(name) {
+	switch unicode15.ToLower(name) {
 	case "dayofweek":
 		return strconv.AppendQuote(dst, at.Weekday().String()), true
 	case "date":
 		return at.Truncate(24*time.Hour).AppendFormat(dst, `"2006-01-02T15:04:05.0000000"`), true
 	}
-	return strconv.AppendInt(dst, numericPart(at, strings.ToLower(name)), 10), true
+	return strconv.AppendInt(dst, numericPart(at, unicode15.ToLower(name)), 10), true
 }
 
 func isPart(name string) bool {

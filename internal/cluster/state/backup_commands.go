@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // PutBackup creates or replaces a backup schedule of the database Name. If Paused or Assign is nil,
@@ -70,7 +72,7 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	if old, ok := d.BackupByID(cmd.Backup.ID); ok && old.ServerWide {
 		return nil, nil, d.checkOwnBackup(old.Task())
 	}
-	if prefix := strings.ToLower(ServerWidePrefix); strings.HasPrefix(strings.ToLower(cmd.Backup.Name), prefix) {
+	if prefix := unicode15.ToLower(ServerWidePrefix); strings.HasPrefix(unicode15.ToLower(cmd.Backup.Name), prefix) {
 		return nil, nil, &InvalidCommandError{Field: "Name", Reason: fmt.Sprintf("must not start with %q", ServerWidePrefix)}
 	}
 	b, err := prepareBackup(e, cmd.Backup, slices.DeleteFunc(slices.Clone(d.Backups), func(b Backup) bool { return b.ServerWide }))

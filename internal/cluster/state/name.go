@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // ValidateName returns an *InvalidNameError unless name is a valid database name. Because the name
@@ -41,7 +43,7 @@ func ValidateName(name string) error {
 // isReservedDeviceName reports whether the part of name before its first dot is a reserved device
 // name: CON, PRN, AUX, NUL, COM0 to COM9, or LPT0 to LPT9.
 func isReservedDeviceName(name string) bool {
-	base, _, _ := strings.Cut(strings.ToUpper(name), ".")
+	base, _, _ := strings.Cut(unicode15.ToUpper(name), ".")
 	base = strings.TrimRight(base, " ")
 	switch base {
 	case "CON", "PRN", "AUX", "NUL":
@@ -53,7 +55,7 @@ func isReservedDeviceName(name string) bool {
 // Key returns the lookup key of a case-insensitive name, such as the name of a database or an
 // index. Names that differ only in case have the same key. It does not allocate if name is already
 // in lower case.
-func Key(name string) string { return strings.ToLower(name) }
+func Key(name string) string { return unicode15.ToLower(name) }
 
 // validTag reports whether tag is a valid node tag: 1 to 4 upper-case letters.
 func validTag(tag string) bool {

@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // SubscriptionKind is the Kind of the task that serves a subscription.
@@ -122,7 +124,7 @@ func compareKeys(a, b string) int {
 	for a != "" && b != "" {
 		x, n := utf8.DecodeRuneInString(a)
 		y, m := utf8.DecodeRuneInString(b)
-		if c := cmp.Compare(unicode.ToLower(x), unicode.ToLower(y)); c != 0 {
+		if c := cmp.Compare(unicode15.ToLowerRune(x), unicode15.ToLowerRune(y)); c != 0 {
 			return c
 		}
 		a, b = a[n:], b[m:]

@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -116,7 +116,7 @@ func transactionKey(databaseID string, index uint64) []byte {
 
 // valueKey returns the storage key for a name: the database ID, followed by the name in lower case.
 func valueKey(databaseID, name string) []byte {
-	return append([]byte(databaseID), strings.ToLower(name)...)
+	return append([]byte(databaseID), unicode15.ToLower(name)...)
 }
 
 func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // getSealed implements Get for an encrypted database.
@@ -34,7 +36,7 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 		}
 	}
 	return func(yield func(CompareExchange, error) bool) {
-		for name, err := range v.sortedNames(sealedKeys, strings.ToLower(prefix)) {
+		for name, err := range v.sortedNames(sealedKeys, unicode15.ToLower(prefix)) {
 			var value CompareExchange
 			if err == nil {
 				value, _, err = v.getSealed(name)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/secret"
@@ -73,7 +74,7 @@ func (s *Sealer) sealName(name string) string {
 	if IsGuardKey(name) {
 		prefix, name = GuardPrefix, name[len(GuardPrefix):]
 	}
-	return prefix + nameEncoding.EncodeToString(s.keys.AppendName(nil, []byte(strings.ToLower(name))))
+	return prefix + nameEncoding.EncodeToString(s.keys.AppendName(nil, []byte(unicode15.ToLower(name))))
 }
 
 // openName reverses sealName. It returns the name in lower case.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -16,7 +17,7 @@ import (
 const GuardPrefix = "rvn-atomic/"
 
 // GuardKey returns the key of a document's guard.
-func GuardKey(id string) string { return GuardPrefix + strings.ToLower(id) }
+func GuardKey(id string) string { return GuardPrefix + unicode15.ToLower(id) }
 
 // IsGuardKey reports whether key is the key of an atomic guard.
 func IsGuardKey(key string) bool {
@@ -117,7 +118,7 @@ func (c Transaction) check() error {
 	}
 	seen := make(map[string]bool, len(c.Exchanges)+len(c.Documents))
 	checkUnique := func(field, key string) error {
-		if key = strings.ToLower(key); seen[key] {
+		if key = unicode15.ToLower(key); seen[key] {
 			return &state.InvalidCommandError{Field: field, Reason: fmt.Sprintf("%q is written twice in one cluster-wide transaction", key)}
 		}
 		seen[key] = true

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -210,7 +210,7 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 		}
 		value, err := decodeExchange(&row)
 		key := row.Field(exchangeKeyField)
-		if err != nil || len(key) <= databaseIDBytes || string(key[databaseIDBytes:]) != strings.ToLower(value.Key) {
+		if err != nil || len(key) <= databaseIDBytes || string(key[databaseIDBytes:]) != unicode15.ToLower(value.Key) {
 			report("row %q has the key %q: %v", key, value.Key, err)
 			continue
 		}

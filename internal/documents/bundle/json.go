@@ -3,10 +3,10 @@ package bundle
 import (
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -35,7 +35,7 @@ func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []str
 	}
 	seen := make(map[string]bool, len(names))
 	for _, name := range names {
-		key := strings.ToLower(name)
+		key := unicode15.ToLower(name)
 		if seen[key] {
 			continue
 		}

@@ -2,8 +2,9 @@ package changes
 
 import (
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Change is one event: a Document, Counter, TimeSeries, Index, Operation, CacheInvalidation or
@@ -114,7 +115,7 @@ const (
 
 // fold returns the form in which names are compared: Unicode simple lower case, as for document
 // IDs.
-func fold(s string) string { return strings.ToLower(s) }
+func fold(s string) string { return unicode15.ToLower(s) }
 
 func (c Document) subject() subject {
 	return subject{family: documents, document: fold(c.ID), collection: fold(c.Collection)}

@@ -38,6 +38,8 @@ func TestFold(t *testing.T) {
 	check("İ", "i")           // only the full mapping keeps the dot
 	check("ΟΔΟΣ", "οδοσ")     // no final sigma, which would depend on the context
 	check("Ⱥ", "ⱥ")           // grows from two bytes to three
+
+	check("A\ua7dc", "a\ua7dc") // Unicode 16.0 added this capital, so stored keys have it unchanged.
 }
 
 func TestFold_IsIdempotentAndGrowsByHalfAtMost(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // pathStep is one element of a field path: a name or an array index.
@@ -36,7 +37,7 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 		if header == "" {
 			continue
 		}
-		if lower := strings.ToLower(header); lower == idName || lower == collectionName {
+		if lower := unicode15.ToLower(header); lower == idName || lower == collectionName {
 			header = lower
 		}
 		names, err := parseColumn(header)

@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/transform"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 const (
@@ -37,7 +39,7 @@ type textEncoding struct {
 // "utf-16le", as "utf-16" does, which leaves the byte order open.
 func (wi *window) initEncoding(given string) error {
 	if given != "" {
-		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
+		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(unicode15.ToLower(given)))
 		if err != nil {
 			return &OptionError{
 				Option: "Encoding", Msg: quote(given) +

@@ -3,6 +3,8 @@ package dump
 import (
 	"fmt"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Origin is the database product that wrote a file. It determines how the documents are converted.
@@ -39,7 +41,7 @@ func (o Origin) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 // ParseOrigin returns the origin with the given case-insensitive name. An empty name means
 // AnyOrigin. The error is an *OptionError.
 func ParseOrigin(name string) (Origin, error) {
-	switch name = strings.ToLower(name); name {
+	switch name = unicode15.ToLower(name); name {
 	case "":
 		return AnyOrigin, nil
 	case "mongo":

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // rollupSeparator separates the name of a series from the name of the policy that rolled it up.
@@ -60,7 +62,7 @@ func CheckName(name string) error {
 }
 
 // FoldName returns the form in which series names are compared, which is case-insensitive.
-func FoldName(name string) string { return strings.ToLower(name) }
+func FoldName(name string) string { return unicode15.ToLower(name) }
 
 // KindOf returns the kind of a series, as determined by its name. The rollup of an incremental
 // series is plain.

@@ -4,9 +4,9 @@ import (
 	"hash/fnv"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // rollupFields is the number of values that a rollup entry has for each raw value: first, last,
@@ -57,7 +57,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 // same entries. It is never 0.
 func (r Rule) Fingerprint() uint32 {
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(strings.ToLower(r.Target)))
+	_, _ = h.Write([]byte(unicode15.ToLower(r.Target)))
 	_, _ = h.Write([]byte{0, byte(r.Frame.Months), byte(r.Frame.Months >> 8), byte(r.Frame.Months >> 16)})
 	for n := r.Frame.Millis; n > 0; n >>= 8 {
 		_, _ = h.Write([]byte{byte(n)})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -120,7 +121,7 @@ func appendString(dst, s []byte) []byte {
 // appendNumber encodes a JSON number by its exact decimal value. A float64 would make neighboring
 // 64-bit integers equal.
 func appendNumber(dst []byte, text string) []byte {
-	unsigned, isNegative := strings.CutPrefix(strings.ToLower(text), "-")
+	unsigned, isNegative := strings.CutPrefix(unicode15.ToLower(text), "-")
 	mantissa, exponentText, hasExponent := strings.Cut(unsigned, "e")
 	integer, fraction, _ := strings.Cut(mantissa, ".")
 	digits := strings.TrimLeft(integer+fraction, "0")

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // compareMode determines how a value is converted to text for comparison.
@@ -27,7 +28,7 @@ func Text(v jsondoc.Value) (text string, ok bool) { return comparisonText(v, ign
 // null and arrays.
 func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	if mode == asID {
-		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
+		return unicode15.ToLower(v.Str()), v.Kind() == jsondoc.String
 	}
 	switch v.Kind() {
 	case jsondoc.String:
@@ -59,7 +60,7 @@ func foldCase(s string, mode compareMode) string {
 	case matchCase:
 		return s
 	case asID:
-		return strings.ToLower(s)
+		return unicode15.ToLower(s)
 	default:
 		return scalar.FoldCase(s)
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
@@ -46,7 +46,7 @@ type DocumentReader struct {
 // Load returns the vectors as a value for Options.Parse and TaskOf. The value holds no vectors if
 // the task has not generated any yet.
 func (s Stored) Load(r DocumentReader) (jsondoc.Doc, error) {
-	task := strings.ToLower(s.Task)
+	task := unicode15.ToLower(s.Task)
 	id := DocumentID(task, s.SourceID)
 	root, _, err := r.Document(id, CollectionPrefix+s.SourceCollection)
 	if err != nil {

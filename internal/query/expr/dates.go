@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/numeric"
 )
@@ -92,7 +93,7 @@ func dateTrunc(unit *calendarUnit, x *Expr, z *zone) *Expr {
 
 func dateDiff(args []*Expr) (*Expr, *ArgumentError) {
 	units := map[string]int64{"second": 1, "minute": 60, "hour": 60 * 60, "day": secondsPerDay}
-	unitSeconds := units[strings.ToLower(args[0].constantText())]
+	unitSeconds := units[unicode15.ToLower(args[0].constantText())]
 	if unitSeconds == 0 {
 		return nil, &ArgumentError{What: "is not a unit of date_diff()", Hint: "write 'second', 'minute', 'hour' or 'day'"}
 	}

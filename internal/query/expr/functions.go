@@ -2,11 +2,11 @@ package expr
 
 import (
 	"math"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/numeric"
 )
@@ -31,9 +31,9 @@ func Call(name string, args []*Expr) (*Expr, *ArgumentError) {
 	case "coalesce":
 		return coalesce(args), nil
 	case "lower":
-		return mapString(args[0], strings.ToLower), nil
+		return mapString(args[0], unicode15.ToLower), nil
 	case "upper":
-		return mapString(args[0], strings.ToUpper), nil
+		return mapString(args[0], unicode15.ToUpper), nil
 	case "concat":
 		return concat(args), nil
 	case "length":

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Parse parses a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their
@@ -82,7 +83,7 @@ func (p *parser) word() string {
 	for p.pos < len(p.text) && (p.text[p.pos]|0x20)-'a' < 26 {
 		p.pos++
 	}
-	return strings.ToUpper(p.text[start:p.pos])
+	return unicode15.ToUpper(p.text[start:p.pos])
 }
 
 // shape parses one shape and appends its parts to s. depth is the number of geometry collections

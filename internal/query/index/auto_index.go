@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
@@ -89,7 +90,7 @@ func (f RequiredField) displayName() string {
 		return f.Path
 	}
 	if f.Kind != Plain {
-		return strings.ToUpper(name[:1]) + name[1:]
+		return unicode15.ToUpper(name[:1]) + name[1:]
 	}
 	return name
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -142,7 +143,7 @@ func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	if err != nil {
 		return jsondoc.Value{}, false, c.recordError(err)
 	}
-	c.addReference(reference{id: exchangePrefix + strings.ToLower(key), missing: !found})
+	c.addReference(reference{id: exchangePrefix + unicode15.ToLower(key), missing: !found})
 	if !found {
 		return jsondoc.Value{}, false, nil
 	}

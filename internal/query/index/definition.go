@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 )
@@ -188,7 +189,7 @@ func (d *Definition) SameEntries(other *Definition) bool {
 // fingerprint returns a string that is equal for definitions that produce the same entries.
 func (d *Definition) fingerprint() string {
 	canonical := Definition{
-		Name: strings.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
+		Name: unicode15.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
 		Fields: maps.Clone(d.Fields), Configuration: maps.Clone(d.Configuration), AdditionalSources: d.AdditionalSources,
 		AdditionalAssemblies:     d.AdditionalAssemblies,
 		OutputReduceToCollection: d.OutputReduceToCollection, ReduceOutputIndex: d.ReduceOutputIndex,

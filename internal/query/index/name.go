@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Prefixes of the index names that are reserved for the server.
@@ -14,7 +16,7 @@ const (
 )
 
 // foldName returns the form in which index names and collection names are compared.
-func foldName(name string) string { return strings.ToLower(name) }
+func foldName(name string) string { return unicode15.ToLower(name) }
 
 // checkName returns the reason why a static index cannot have the name, or "" if it can.
 func checkName(name string) string {

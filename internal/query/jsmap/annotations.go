@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -89,7 +90,7 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	}
 	o := entry.Options{}
 	for name, value := range options.Fields() {
-		switch strings.ToLower(name) {
+		switch unicode15.ToLower(name) {
 		case "indexing":
 			parsed, ok := entry.ParseIndexing(value.Str())
 			if !ok {

@@ -2,6 +2,8 @@ package linq
 
 import (
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A comparer is a StringComparer or a StringComparison. The zero value is the default of the LINQ methods.
@@ -15,7 +17,7 @@ func comparerOf(v value) comparer {
 // fold returns the form of v in which the values that c takes for equal are identical.
 func (c comparer) fold(v value) value {
 	if c.ignoresCase && v.kind == text {
-		return textValue(strings.ToUpper(v.text))
+		return textValue(unicode15.ToUpper(v.text))
 	}
 	return v
 }

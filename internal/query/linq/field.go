@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -55,7 +56,7 @@ func lookupField(v value, name string) value {
 	case "Raven-Last-Modified":
 		name = "@last-modified"
 	}
-	f, _ = v.field("@" + strings.ToLower(strings.TrimPrefix(name, "@")))
+	f, _ = v.field("@" + unicode15.ToLower(strings.TrimPrefix(name, "@")))
 	return f
 }
 
@@ -129,7 +130,7 @@ func (c call) setIndexing(o *entry.Options, v value) {
 func (c call) readOptions(o *entry.Options, v value) {
 	for i := range v.len() {
 		pair := v.item(i).parts.items
-		switch strings.ToLower(pair[0].text) {
+		switch unicode15.ToLower(pair[0].text) {
 		case "storage":
 			o.Stored = o.Stored || pair[1].isTrue() || pair[1].text == "Yes"
 		case "indexing":

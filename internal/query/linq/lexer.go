@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // lexer splits a text into tokens.
@@ -136,7 +138,7 @@ func (l *lexer) scanNumber(typ *numberType) string {
 	for isNameStart(l.peekByte(0)) || isDigit(l.peekByte(0)) {
 		l.off++
 	}
-	switch strings.ToLower(l.text[suffix:l.off]) {
+	switch unicode15.ToLower(l.text[suffix:l.off]) {
 	case "":
 		*typ = integerType
 		if strings.ContainsAny(text, ".eE") {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
@@ -13,7 +14,7 @@ import (
 // matched case-insensitively.
 type memberName struct{ name, lower string }
 
-func newMemberName(name string) memberName { return memberName{name, strings.ToLower(name)} }
+func newMemberName(name string) memberName { return memberName{name, unicode15.ToLower(name)} }
 
 // member returns the member m of v. A member of a null or missing value is missing, except for
 // HasValue, which is false.

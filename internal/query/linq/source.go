@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -63,7 +64,7 @@ func (c *compiler) source(n node) entry.Source {
 		return entry.Source{}
 	}
 	s, partsMax := entry.Source{}, 2
-	switch strings.ToLower(names[0]) {
+	switch unicode15.ToLower(names[0]) {
 	case "docs":
 	case "counters":
 		s.Kind, partsMax = entry.Counters, 3

@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
@@ -19,10 +20,10 @@ var textMethods = map[string]builtin{
 	"GetBytes":  {"v", func(c call) value { return c.bytesResult([]byte(c.textArg(1))) }}, // of Encoding.UTF8
 	"GetString": {"v", func(c call) value { return c.stringResult(strings.ToValidUTF8(string(c.bytesArg(1)), "\uFFFD")) }},
 
-	"ToLower":          {"V", func(c call) value { return c.mapText(strings.ToLower) }},
-	"ToLowerInvariant": {"", func(c call) value { return c.mapText(strings.ToLower) }},
-	"ToUpper":          {"V", func(c call) value { return c.mapText(strings.ToUpper) }},
-	"ToUpperInvariant": {"", func(c call) value { return c.mapText(strings.ToUpper) }},
+	"ToLower":          {"V", func(c call) value { return c.mapText(unicode15.ToLower) }},
+	"ToLowerInvariant": {"", func(c call) value { return c.mapText(unicode15.ToLower) }},
+	"ToUpper":          {"V", func(c call) value { return c.mapText(unicode15.ToUpper) }},
+	"ToUpperInvariant": {"", func(c call) value { return c.mapText(unicode15.ToUpper) }},
 	"Trim":             {"*", func(c call) value { return c.trim(strings.TrimFunc) }},
 	"TrimStart":        {"*", func(c call) value { return c.trim(strings.TrimLeftFunc) }},
 	"TrimEnd":          {"*", func(c call) value { return c.trim(strings.TrimRightFunc) }},
@@ -107,7 +108,7 @@ func replace(c call) value {
 // replaceIgnoringCase searches a copy of s in upper case, which has the same number of characters.
 func (c call) replaceIgnoringCase(s, old, replacement string) string {
 	var b strings.Builder
-	for upper := range strings.SplitSeq(strings.ToUpper(s), strings.ToUpper(old)) {
+	for upper := range strings.SplitSeq(unicode15.ToUpper(s), unicode15.ToUpper(old)) {
 		end := dotnet.ByteOffset(s, dotnet.Length(upper))
 		b.WriteString(s[:end])
 		if s = s[end:]; s == "" || !c.reserveStringBytes(c.off, len(replacement)) {
@@ -238,7 +239,7 @@ func (c call) testStrings(fn func(a, b string) bool) value {
 	}
 	a, b := c.textArg(0), c.textArg(1)
 	if c.arg(2).text == "IgnoreCase" {
-		a, b = strings.ToLower(a), strings.ToLower(b)
+		a, b = unicode15.ToLower(a), unicode15.ToLower(b)
 	}
 	return boolValue(fn(a, b))
 }

@@ -5,6 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
@@ -143,7 +144,7 @@ func (c call) findInText(direction searchDirection, find func(s, part string) in
 		part = strings.Join(flattenStrings(c.args[1:2]), "")
 	}
 	if c.arg(max(2, len(c.args)-1)).text == "IgnoreCase" {
-		s, part = strings.ToLower(s), strings.ToLower(part)
+		s, part = unicode15.ToLower(s), unicode15.ToLower(part)
 	}
 	start, end := c.searchRange(int64(dotnet.Length(s)), direction)
 	s = s[dotnet.ByteOffset(s, start):dotnet.ByteOffset(s, end)]
@@ -181,8 +182,8 @@ var charFunctions = map[string]builtin{
 	"IsLetterOrDigit": charPredicate(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
 	"IsWhiteSpace":    charPredicate(unicode.IsSpace), "IsUpper": charPredicate(unicode.IsUpper),
 	"IsLower": charPredicate(unicode.IsLower), "IsPunctuation": charPredicate(unicode.IsPunct),
-	"ToUpper": charMapping(strings.ToUpper), "ToUpperInvariant": charMapping(strings.ToUpper),
-	"ToLower": charMapping(strings.ToLower), "ToLowerInvariant": charMapping(strings.ToLower),
+	"ToUpper": charMapping(unicode15.ToUpper), "ToUpperInvariant": charMapping(unicode15.ToUpper),
+	"ToLower": charMapping(unicode15.ToLower), "ToLowerInvariant": charMapping(unicode15.ToLower),
 }
 
 // charPredicate returns a builtin that applies fn to a character, or to the character at an index

@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // printsAsText, in value.scale of an object, means that value.text is its string form and its JSON.
@@ -58,7 +60,7 @@ func newURI(c call) value {
 	if parts == nil {
 		return c.fail(c.off, "%.40q is not an absolute URI with a host", c.textArg(0))
 	}
-	scheme, user, host := strings.ToLower(parts[1]), parts[2], strings.ToLower(parts[3])
+	scheme, user, host := unicode15.ToLower(parts[1]), parts[2], unicode15.ToLower(parts[3])
 	path, query, fragment := removeDotSegments(parts[5]), parts[6], parts[7]
 	defaultPort := cmp.Or(defaultPorts[scheme], "-1")
 	port := cmp.Or(strings.TrimLeft(parts[4], "0"), defaultPort)

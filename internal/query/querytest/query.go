@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -175,7 +176,7 @@ func (g *queryGenerator) byID(string) string {
 		"id() = %", "id() != %", "id() in (%, 'THINGS/1')", "startsWith(id(), %)", "id(t) > %", "id() <= %", "exact(id() = %)",
 	},
 		"form")
-	return strings.Replace(form, "%", g.literalOrParam(quote(strings.ToUpper(id))), 1)
+	return strings.Replace(form, "%", g.literalOrParam(quote(unicode15.ToUpper(id))), 1)
 }
 
 // rarePredicate generates one of the rarely used conditions, or the constant true.
@@ -208,7 +209,7 @@ func (g *queryGenerator) value(path string, ordered bool) string {
 		v = "7"
 	}
 	if v[0] == '"' && len(v) < 100 && oneIn(g.t, 3, "other case") && !strings.Contains(v, `\`) {
-		v = strings.ToUpper(v)
+		v = unicode15.ToUpper(v)
 	}
 	return g.literalOrParam(v)
 }

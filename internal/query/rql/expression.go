@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // precedence tells how tightly an arithmetic operator binds.
@@ -122,7 +124,7 @@ func (p *parser) duration() Value {
 	if letters < 0 {
 		letters = len(p.lex.text) - p.tok.end
 	}
-	d.Amount, d.Unit = amount, strings.ToLower(p.lex.text[p.tok.end:][:letters])
+	d.Amount, d.Unit = amount, unicode15.ToLower(p.lex.text[p.tok.end:][:letters])
 	if !ok || amount < -durationAmountMax || amount > durationAmountMax || !slices.Contains(durationUnits, d.Unit) {
 		p.fail(d.Pos, "invalid duration", "write an integer and one of the units "+strings.Join(durationUnits, ", "))
 	}

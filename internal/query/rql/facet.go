@@ -1,6 +1,6 @@
 package rql
 
-import "strings"
+import "github.com/rookerydb/rookery/internal/base/unicode15"
 
 // facet parses facet(…). The arguments say what to group by: a field, ranges over a field, or
 // id('…'), the ID of a setup document, which is a stored document that defines facets.
@@ -82,7 +82,7 @@ func (p *parser) facetBound(pos Pos, left Value) Condition {
 
 // facetCall parses id('facets/x') or an aggregation such as sum(Total) as T.
 func (p *parser) facetCall(f *Facet) {
-	pos, name := p.tok.pos, strings.ToLower(p.tok.text)
+	pos, name := p.tok.pos, unicode15.ToLower(p.tok.text)
 	switch name {
 	case "id":
 		p.checkFacetForm(pos, f.Field == nil && f.Setup == nil && f.Ranges == nil)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // timeSeries parses a time series query, such as "from HeartRate last 3 days select max()", up to
@@ -173,7 +175,7 @@ func (p *parser) makeSpan(pos Pos, number, unit string) Span {
 
 // timeUnit looks up a unit by any of its names, ignoring case.
 func timeUnit(name string) (TimeUnit, bool) {
-	switch strings.ToLower(name) {
+	switch unicode15.ToLower(name) {
 	case "ms", "milli", "millisecond", "milliseconds":
 		return Millisecond, true
 	case "s", "second", "seconds":
@@ -230,7 +232,7 @@ func (p *parser) percentile() *NumberLit {
 }
 
 func timeFunc(name string) (TimeFunc, bool) {
-	lower := strings.ToLower(name)
+	lower := unicode15.ToLower(name)
 	switch lower {
 	case "avg":
 		return TimeAverage, true
@@ -238,7 +240,7 @@ func timeFunc(name string) (TimeFunc, bool) {
 		return TimeStandardDeviation, true
 	}
 	for f := TimeMin; f <= TimePercentile; f++ {
-		if lower == strings.ToLower(f.String()) {
+		if lower == unicode15.ToLower(f.String()) {
 			return f, true
 		}
 	}

@@ -5,15 +5,13 @@ import (
 
 	"modernc.org/libc"
 	lib "modernc.org/libquickjs"
-
-	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // The engine's allocator is that of libc. For each power of two, it keeps at least one freed block
-// resident for as long as the process runs, and neither the budget nor the garbage collector knows of
-// that memory. The functions of this file therefore decommit a large block before they free it.
+// resident, and neither the budget nor the garbage collector knows of that memory. The functions of
+// this file therefore trim the allocator after they have freed a large block.
 
-// wrapAllocator makes the engine call beforeAllocation, and decommit the large blocks that it frees.
+// wrapAllocator makes the engine call beforeAllocation, and trimAllocator after a large block.
 // It allocates small values in arenas, so those calls are rare.
 func (r *runtime) wrapAllocator() {
 	functions := &engineRuntime(r.rt).Fmalloc_ctx.Fmf
@@ -27,52 +25,37 @@ func (r *runtime) wrapAllocator() {
 		return malloc(tls, state, n)
 	})
 	functions.Fjs_free = r.callback(func(tls *libc.TLS, state, p uintptr) {
-		memory.Decommit(largeBlock(state, p))
+		if isLargeBlock(state, p) {
+			defer trimAllocator()
+		}
 		free(tls, state, p)
 	})
 	functions.Fjs_realloc = r.callback(func(tls *libc.TLS, state, p uintptr, n lib.Tsize_t) uintptr {
 		if n > 0 && !r.beforeAllocation(n) { // The old block exists until it has been copied.
 			return 0
 		}
-		old := largeBlock(state, p)
-		if old == nil || 0 < n && n <= lib.Tsize_t(len(old)) {
-			return realloc(tls, state, p, n)
+		wasLarge := isLargeBlock(state, p)
+		moved := realloc(tls, state, p, n)
+		if wasLarge && moved != p {
+			trimAllocator()
 		}
-		var moved uintptr
-		if n > 0 {
-			// As in realloc, the old block does not count against the limit.
-			engineHeap(state).Fmalloc_size -= lib.Tsize_t(len(old))
-			moved = malloc(tls, state, n)
-			engineHeap(state).Fmalloc_size += lib.Tsize_t(len(old))
-			if moved == 0 {
-				return 0
-			}
-			memory.Copy(bytesAt(moved, len(old)), old)
-		}
-		memory.Decommit(old)
-		free(tls, state, p)
 		return moved
 	})
 }
 
-// largeBlock returns the block at p if it has more than retainedBlockBytesMax, and otherwise nil.
-func largeBlock(state, p uintptr) []byte {
-	// The first conditions save the allocator's lock.
-	if p == 0 || engineHeap(state).Fmalloc_size <= retainedBlockBytesMax {
-		return nil
-	}
-	if n := int(libc.UsableSize(p)); n > retainedBlockBytesMax {
-		return bytesAt(p, n)
-	}
-	return nil
+// isLargeBlock reports whether the block at p has more than retainedBlockBytesMax.
+func isLargeBlock(state, p uintptr) bool {
+	heapBytes := (*lib.TJSMallocState)(pointerAt(state)).Fmalloc_size // Most heaps are too small for one.
+	return p != 0 && heapBytes > retainedBlockBytesMax && libc.UsableSize(p) > retainedBlockBytesMax
 }
 
-func engineHeap(p uintptr) *lib.TJSMallocState { return (*lib.TJSMallocState)(pointerAt(p)) }
+// trimAllocator returns the freed blocks to the operating system. After a failure, they stay resident.
+func trimAllocator() { _ = libc.MemTrim() }
 
 // freeScratch frees the scratch memory, if there is any.
 func (r *runtime) freeScratch() {
 	if r.scratchBytes > retainedBlockBytesMax {
-		memory.Decommit(bytesAt(r.scratch, r.scratchBytes))
+		defer trimAllocator()
 	}
 	libc.Xfree(r.tls, r.scratch)
 	r.scratch, r.scratchBytes = 0, 0

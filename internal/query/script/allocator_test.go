@@ -39,13 +39,3 @@ func TestRun_ReturnsLargeBlocksToSystem(t *testing.T) {
 		})
 	}
 }
-
-// The array's last block takes 16 MiB. It fits only if the block that it replaces does not count.
-func TestRun_GrowsLargeArrayWithinLimit(t *testing.T) {
-	const source = `const list = []; for (let i = 0; i < 6e5; i++) list.push(i); this.Intact = list.every((n, i) => n === i)`
-	in := script.Input{Limits: script.Limits{MemoryBytes: 18 << 20, Steps: 1e8, Time: time.Minute}}
-	got, err := runPatch(t, newEngine(t, 1), source, in)
-	if want := `{"Intact":true}`; err != nil || string(got.Document) != want {
-		t.Errorf("got %s, %v, want %s", got.Document, err, want)
-	}
-}

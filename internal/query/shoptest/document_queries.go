@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // column is an item of a select list. text is the item as written in the query, and name is its
@@ -155,7 +157,7 @@ func (s *Shop) referencedCompanies(orders []document) []string {
 	for _, d := range orders {
 		for _, v := range valuesAt(d.body, "Company") {
 			if id, ok := v.(string); ok && s.load(id) != nil {
-				ids = append(ids, strings.ToLower(id))
+				ids = append(ids, unicode15.ToLower(id))
 			}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Shop is the model of a database: the orders and companies that it should contain.
@@ -161,7 +163,7 @@ func (s *Shop) orders() []document { return s.collection("orders/") }
 // load returns the document with the given ID, or nil.
 func (s *Shop) load(id any) object {
 	text, _ := id.(string)
-	return s.docs[strings.ToLower(text)].body
+	return s.docs[unicode15.ToLower(text)].body
 }
 
 // AllFieldsQuery refers to every field that conditions and orderings on orders use. An auto-index

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // object is a decoded JSON object. Its numbers are json.Number values, which keep their text.
@@ -94,7 +96,7 @@ func toRat(v any) *big.Rat {
 func comparableText(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case string:
-		return strings.ToLower(v), true
+		return unicode15.ToLower(v), true
 	case bool:
 		return strconv.FormatBool(v), true
 	case json.Number:

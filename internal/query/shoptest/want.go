@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Query is a generated query with its expected results.
@@ -139,7 +140,7 @@ func (q *Query) Check(t rapid.TB, got Got) {
 				projection = nil
 			}
 		}
-		if id = strings.ToLower(id); !w.optional[id] {
+		if id = unicode15.ToLower(id); !w.optional[id] {
 			texts = append(texts, w.rowText(id, projection))
 		}
 	}

@@ -7,11 +7,15 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // foldWordRune is the case folding of analyzers. Unlike scalar.FoldRune, it turns ı into i, so that a
 // search for the Turkish word kırmızı finds KIRMIZI.
-func foldWordRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
+func foldWordRune(r rune) rune { return unicode15.ToLowerRune(unicode15.ToUpperRune(r)) }
+
+func toTurkishLower(r rune) rune { return unicode15.MapRune(unicode.TurkishCase.ToLower, r) }
 
 // FoldRune returns the form that r has in the terms of a, provided that a ignores case.
 func (a *Analyzer) FoldRune(r rune) rune {
@@ -84,7 +88,7 @@ func (a *Analyzer) RestoreDotlessI(term string, texts [][]byte) string {
 				return term
 			}
 			if bytes.ContainsRune(word, 'ı') && string(bytes.Map(foldWordRune, word)) == term {
-				spelling = string(bytes.ToLowerSpecial(unicode.TurkishCase, word))
+				spelling = string(bytes.Map(toTurkishLower, word))
 			}
 		}
 	}

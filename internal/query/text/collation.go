@@ -4,12 +4,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
 
 	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Collation is the alphabetical order of a language. It is immutable.
@@ -34,7 +34,7 @@ var cultureAliases = map[string]string{
 func FindCollation(name string) (a *Analyzer, ok bool) {
 	name, _, _ = strings.Cut(name, ",")
 	name = strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:])
-	culture, ok := strings.CutSuffix(strings.TrimSuffix(strings.ToLower(name), "analyzer"), "collation")
+	culture, ok := strings.CutSuffix(strings.TrimSuffix(unicode15.ToLower(name), "analyzer"), "collation")
 	if !ok {
 		return nil, false
 	}
@@ -77,7 +77,7 @@ func (a *Analyzer) Collation() *Collation { return a.collation }
 
 func (c *Collation) foldRune(r rune) rune {
 	if c.turkishCase {
-		r = unicode.TurkishCase.ToLower(r)
+		r = toTurkishLower(r)
 	}
 	return scalar.FoldRune(r)
 }

@@ -3,9 +3,9 @@ package text_test
 import (
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -43,7 +43,7 @@ func TestFindCollation_OrdersByAlphabet(t *testing.T) {
 
 func TestFoldRune_JoinsUpperAndLowerCase(t *testing.T) {
 	for r := range rune(0x20000) {
-		if r != 'ı' && scalar.FoldRune(r) != scalar.FoldRune(unicode.ToUpper(r)) || scalar.FoldRune(r) != scalar.FoldRune(unicode.ToLower(r)) {
+		if r != 'ı' && scalar.FoldRune(r) != scalar.FoldRune(unicode15.ToUpperRune(r)) || scalar.FoldRune(r) != scalar.FoldRune(unicode15.ToLowerRune(r)) {
 			t.Errorf("%c and its other case are folded differently", r)
 		}
 	}

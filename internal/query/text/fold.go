@@ -5,6 +5,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // specialFoldings holds the usual ASCII replacements of characters that Unicode does not decompose
@@ -39,6 +41,9 @@ func foldToASCII(w []byte) []byte {
 func appendFolded(dst []byte, r rune) []byte {
 	if s, ok := specialFoldings[r]; ok {
 		return append(dst, s...)
+	}
+	if !unicode15.IsAssigned(r) {
+		return utf8.AppendRune(dst, r)
 	}
 	decomposed := norm.NFKD.String(string(r))
 	first, size := utf8.DecodeRuneInString(decomposed)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"unicode"
 
 	"github.com/blevesearch/snowballstem"
 	"github.com/blevesearch/snowballstem/arabic"
@@ -128,7 +127,7 @@ func (l *stemmedLanguage) prepare(w []byte) []byte {
 	switch l.name {
 	case "Turkish": // An apostrophe separates a name from its suffixes.
 		w, _, _ = bytes.Cut(w, []byte("'"))
-		return bytes.ToLowerSpecial(unicode.TurkishCase, w)
+		return bytes.Map(toTurkishLower, w)
 	case "English":
 		return foldToASCII(lowerCase(w))
 	case "Portuguese": // The stemmer does not join nasal plurals with their singulars.

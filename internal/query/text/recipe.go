@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Recipe describes a composed analyzer: a tokenizer that splits text into tokens, and filters that
@@ -281,7 +283,7 @@ func stopFilter(s Step) tokenFilter {
 		words = make(map[string]bool, len(s.Words))
 		for _, w := range s.Words {
 			words[w] = true
-			if w == strings.ToLower(w) { // The filter LowerCase also changes some lower-case letters.
+			if w == unicode15.ToLower(w) { // The filter LowerCase also changes some lower-case letters.
 				words[strings.Map(foldWordRune, w)] = true
 			}
 		}

@@ -3,6 +3,8 @@ package text
 import (
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // charClass classifies a character for the tokenizers. The values are bits, so that several classes
@@ -31,6 +33,8 @@ var asciiClasses = func() (table [utf8.RuneSelf]charClass) {
 
 func classifyRune(r rune) charClass {
 	switch {
+	case !unicode15.IsAssigned(r): // Stored terms must not depend on the Go release.
+		return other
 	case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Bopomofo):
 		return ideograph
 	case unicode.IsLetter(r), unicode.IsMark(r):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
@@ -80,4 +81,4 @@ func (g *hostGuard) allowsUnlisted(r *http.Request, name string) bool {
 	return !ok || !local.IP.IsLoopback() && (g.embedded || !strings.Contains(name, "."))
 }
 
-func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
+func canonicalHost(name string) string { return strings.TrimSuffix(unicode15.ToLower(name), ".") }

@@ -3,6 +3,7 @@ package api
 import (
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -68,7 +69,7 @@ func missingFeature(path string) string {
 	if _, rest, ok := web.SplitDatabase(path); ok {
 		path = "{db}" + rest
 	}
-	for path = strings.ToLower(path); path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
+	for path = unicode15.ToLower(path); path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
 		if feature := missingFeatures[path]; feature != "" {
 			return feature
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server/api/docapi"
 	"github.com/rookerydb/rookery/internal/server/api/queryapi"
@@ -184,11 +185,11 @@ func newInnerRequest(outer *web.Request, entry jsondoc.Value, resp *web.Response
 		return r, &web.InvalidError{What: "property Url", Want: "a path, such as /databases/" + outer.DBName + "/docs"}
 	}
 	if method != "" {
-		r.Method = strings.ToUpper(method)
+		r.Method = unicode15.ToUpper(method)
 	}
 	url, urlQuery, _ := strings.Cut(url, "?")
 	r.Path, r.RawQuery = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), urlQuery)
-	if !strings.HasPrefix(strings.ToLower(r.Path), "/databases/") { // The path may be relative to the database.
+	if !strings.HasPrefix(unicode15.ToLower(r.Path), "/databases/") { // The path may be relative to the database.
 		r.Path = "/databases/" + outer.DBName + r.Path
 	}
 	r.Params = web.ParseParams(r.RawQuery)

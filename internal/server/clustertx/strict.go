@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -116,7 +116,7 @@ type decision struct {
 func (c *condition) newTransaction() (*database.OrderedTransaction, error) {
 	t := &database.OrderedTransaction{Condition: c, RequestID: c.requestID}
 	for _, x := range c.cmd.Exchanges {
-		t.Keys = append(t.Keys, strings.ToLower(x.Key))
+		t.Keys = append(t.Keys, unicode15.ToLower(x.Key))
 	}
 	for _, w := range c.cmd.Documents {
 		t.Keys = append(t.Keys, values.GuardKey(w.ID))

@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
+)
 
 // readArguments parses command-line arguments into settings and the path of the settings file. It
 // accepts --Key=Value (split at the first "="), --Key Value, a bare --Key for a Bool, and
@@ -12,7 +16,7 @@ func readArguments(args []string, known *table) (list []rawSetting, path string,
 		arg := args[0]
 		args = args[1:]
 		name, text, hasText := strings.Cut(arg, "=")
-		takesValue, isIgnored := ignored[strings.ToLower(name)]
+		takesValue, isIgnored := ignored[unicode15.ToLower(name)]
 		switch {
 		case strings.EqualFold(name, "--config-path") || name == "-c":
 			if path, args, err = argumentValue(name, text, hasText, args); err != nil {
@@ -54,7 +58,7 @@ func argumentValue(name, text string, hasText bool, args []string) (string, []st
 // value is the next argument, except that a Bool not followed by true or false is true. An unknown
 // key consumes anything that looks like a value, so that the resulting error is about the key.
 func settingValue(key string, args []string, known *table) (string, []string, error) {
-	s := known.byKey[strings.ToLower(key)]
+	s := known.byKey[unicode15.ToLower(key)]
 	next := ""
 	if len(args) > 0 {
 		next = args[0]

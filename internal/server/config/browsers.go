@@ -3,6 +3,8 @@ package config
 import (
 	"net/url"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 func browserSettings() []Setting {
@@ -30,7 +32,7 @@ func browserSettings() []Setting {
 
 // parseOrigins returns the origins as browsers spell them.
 func parseOrigins(text string) (origins []string, ok bool) {
-	for origin := range strings.FieldsFuncSeq(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
+	for origin := range strings.FieldsFuncSeq(unicode15.ToLower(text), func(r rune) bool { return strings.ContainsRune(";, ", r) }) {
 		origin = strings.TrimSuffix(origin, "/")
 		u, err := url.Parse(origin)
 		if err != nil || u.Hostname() == "" || origin != u.Scheme+"://"+u.Host || strings.Contains(origin, "*") {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/subprocess"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // LetsEncryptURL is the default ACME directory.
@@ -241,7 +242,7 @@ func (c *Config) completeCipherSuites() error {
 }
 
 // rawValue returns the unparsed value of a setting. Secrets are masked.
-func (c *Config) rawValue(key string) string { return c.byKey[strings.ToLower(key)].Value }
+func (c *Config) rawValue(key string) string { return c.byKey[unicode15.ToLower(key)].Value }
 
 func (c *Config) invalidError(key, want string) error {
 	return &InvalidSettingError{Key: key, Value: c.rawValue(key), Origin: c.Origin(key), Want: want}
@@ -264,7 +265,7 @@ func (c *Config) normalizeThumbprints(key string, thumbprints []string) error {
 		if err != nil || len(sum) != 20 && len(sum) != 32 {
 			return c.invalidError(key, "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
 		}
-		thumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
+		thumbprints[i] = unicode15.ToUpper(hex.EncodeToString(sum))
 	}
 	return nil
 }

@@ -2,7 +2,8 @@ package config
 
 import (
 	"strconv"
-	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Class describes what happens when a setting is wrong on one node of a cluster. Each row of the
@@ -38,7 +39,7 @@ func (c Config) ComparedSettings() (values map[string]string, mustMatchOnJoin []
 		if s.class() != Silent {
 			continue
 		}
-		v, _ := s.parse(c.byKey[strings.ToLower(s.Key)].Value) // Parse has validated the value
+		v, _ := s.parse(c.byKey[unicode15.ToLower(s.Key)].Value) // Parse has validated the value
 		switch {
 		case v.text == "":
 			values[s.Key] = "unset"

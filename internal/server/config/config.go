@@ -2,10 +2,10 @@ package config
 
 import (
 	"iter"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
@@ -82,7 +82,7 @@ type Entry struct {
 }
 
 // Origin returns where the value of key came from. For an unknown key, the source is Default.
-func (c Config) Origin(key string) Origin { return c.byKey[strings.ToLower(key)].Origin }
+func (c Config) Origin(key string) Origin { return c.byKey[unicode15.ToLower(key)].Origin }
 
 // Entries yields every known setting with its value, in table order. They are followed by the
 // unknown keys that were given and accepted because of their prefix (see acceptedPrefixes).

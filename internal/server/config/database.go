@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // ForDatabase returns the effective settings of a database: a copy of c with the database's
@@ -21,7 +22,7 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 	c.entries, c.byKey = slices.Clone(c.entries), maps.Clone(c.byKey)
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
-		s, ok := t.byKey[strings.ToLower(key)]
+		s, ok := t.byKey[unicode15.ToLower(key)]
 		if !ok || !s.PerDatabase || overrides[key] == "" {
 			continue
 		}
@@ -38,7 +39,7 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 			s.store(&c, v)
 		}
 		e := s.entry(raw)
-		c.byKey[strings.ToLower(s.Key)] = e
+		c.byKey[unicode15.ToLower(s.Key)] = e
 		c.entries[slices.IndexFunc(c.entries, func(e Entry) bool { return e.Key == s.Key })] = e
 	}
 	return c, errors.Join(errs...)
@@ -50,9 +51,9 @@ func IgnoredSettingWarnings(overrides map[string]string) (warnings []string) {
 	t := newTable()
 	spellings := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
-		s, known := t.byKey[strings.ToLower(key)]
-		other, isRepeated := spellings[strings.ToLower(key)]
-		spellings[strings.ToLower(key)] = key
+		s, known := t.byKey[unicode15.ToLower(key)]
+		other, isRepeated := spellings[unicode15.ToLower(key)]
+		spellings[unicode15.ToLower(key)] = key
 		switch {
 		case overrides[key] == "":
 		case isRepeated && overrides[other] != "" && overrides[other] != overrides[key]:

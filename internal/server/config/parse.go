@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // rawSetting is an unparsed key and value from one source.
@@ -93,7 +94,7 @@ type parser struct {
 
 // value returns the value that a known setting has so far.
 func (p *parser) value(key string) value {
-	key = strings.ToLower(key)
+	key = unicode15.ToLower(key)
 	s := p.table.byKey[key]
 	v, _ := s.parse(cmp.Or(p.values[key].text, s.Default)) // finish reports an invalid value.
 	return v
@@ -123,7 +124,7 @@ func (p *parser) add(raw rawSetting) error {
 	if err := p.table.addHold(raw); err != nil {
 		return err
 	}
-	key := strings.ToLower(raw.key)
+	key := unicode15.ToLower(raw.key)
 	if _, ok := p.table.byKey[key]; !ok {
 		if !p.table.hasAcceptedPrefix(key) {
 			return &UnknownSettingError{Key: raw.key, Origin: raw.origin, Suggestion: p.table.suggest(raw.key)}
@@ -175,7 +176,7 @@ func (p *parser) finish() (Config, []Warning, error) {
 }
 
 func (p *parser) applySetting(c *Config, s *Setting) error {
-	raw, isGiven := p.values[strings.ToLower(s.Key)]
+	raw, isGiven := p.values[unicode15.ToLower(s.Key)]
 	if !isGiven || raw.text == "" {
 		raw = rawSetting{text: s.Default} // the zero origin has the source Default
 	}
@@ -221,7 +222,7 @@ func (s *Setting) refusalReason(c *Config, raw rawSetting) string {
 
 func (p *parser) warnNoEffect(key string, origin Origin) {
 	text := "is accepted and has no effect in this version"
-	if strings.HasPrefix(strings.ToLower(key), "integrations.postgresql.") {
+	if strings.HasPrefix(unicode15.ToLower(key), "integrations.postgresql.") {
 		text += ": there is no PostgreSQL port; to connect BI tools, see docs/develop/bi-tools.md"
 	}
 	p.warnings = append(p.warnings, Warning{Key: key, Origin: origin, Text: text})
@@ -229,7 +230,7 @@ func (p *parser) warnNoEffect(key string, origin Origin) {
 
 func (p *parser) addEntry(c *Config, e Entry) {
 	c.entries = append(c.entries, e)
-	c.byKey[strings.ToLower(e.Key)] = e
+	c.byKey[unicode15.ToLower(e.Key)] = e
 }
 
 // redact returns text in a form that is safe for messages and listings: masked if s is a Secret.
@@ -243,7 +244,7 @@ func (s *Setting) redact(text string) string {
 // Redact returns value in a form that is safe for listings: masked if the name of key suggests a
 // secret. The key need not be a known setting.
 func Redact(key, value string) string {
-	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // contains "apikey", but is only a boolean
+	if key = unicode15.ToLower(key); key == "security.apikeys.allowhttp" { // contains "apikey", but is only a boolean
 		return value
 	}
 	for _, secret := range [...]string{

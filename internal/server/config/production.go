@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
+)
 
 // developmentOnly lists the settings that must be unset or false under Security.Production, each
 // with the reason. A key that ends with a dot matches all keys with that prefix.
@@ -33,7 +37,7 @@ func (c Config) checkProduction() error {
 	}
 	for e := range c.Entries() {
 		for _, rule := range developmentOnly {
-			key, pattern := strings.ToLower(e.Key), strings.ToLower(rule.key)
+			key, pattern := unicode15.ToLower(e.Key), unicode15.ToLower(rule.key)
 			matches := key == pattern || strings.HasSuffix(pattern, ".") && strings.HasPrefix(key, pattern)
 			if matches && e.Value != "" && !strings.EqualFold(strings.TrimSpace(e.Value), "false") {
 				return c.refusedError(e.Key, reasonPrefix+rule.reason+": remove one of the two settings")

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // readSettingsFile reads the file at path, which holds a JSON object with dotted keys, nested
@@ -129,7 +131,7 @@ func (d *fileDecoder) decodeArray() (string, error) {
 }
 
 func (d *fileDecoder) add(key, text string) error {
-	lower := strings.ToLower(key)
+	lower := unicode15.ToLower(key)
 	if d.seen[lower] {
 		return fmt.Errorf("setting %s is listed twice", key)
 	}

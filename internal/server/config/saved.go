@@ -2,9 +2,9 @@ package config
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // addSaved adds the settings that the setup page has saved at path, except for the settings to which
@@ -25,13 +25,13 @@ func (p *parser) addSaved(path string, readFile func(string) ([]byte, error)) er
 	}
 	for _, raw := range list {
 		if saved.err == nil && !p.hasValue(raw.key) {
-			saved.err = p.add(saved.values[strings.ToLower(raw.key)])
+			saved.err = p.add(saved.values[unicode15.ToLower(raw.key)])
 		}
 	}
 	return saved.err
 }
 
-func (p *parser) hasValue(key string) bool { return p.values[strings.ToLower(key)].text != "" }
+func (p *parser) hasValue(key string) bool { return p.values[unicode15.ToLower(key)].text != "" }
 
 // movePublicURL gives PublicServerUrl the scheme and port of the addresses that override ServerUrl,
 // so that the node does not announce a port on which it no longer listens. A public URL that had

@@ -1,12 +1,16 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
+)
 
 // warnSecretArguments warns about secrets in the command-line arguments, which every user of the
 // machine can read. A join token is exempt, because it is short-lived and meant to be pasted there.
 func (p *parser) warnSecretArguments(arguments []rawSetting) {
 	for _, raw := range arguments {
-		s, known := p.table.byKey[strings.ToLower(raw.key)]
+		s, known := p.table.byKey[unicode15.ToLower(raw.key)]
 		if raw.text == "" || known && s.Key == "Cluster.Token" || known && s.Type != Secret || !known && Redact(raw.key, raw.text) == raw.text {
 			continue
 		}

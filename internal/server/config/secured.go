@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Security holds the settings for TLS and authentication.
@@ -69,5 +70,5 @@ func (c Config) CheckPlainHTTPAllowed() error {
 // given reason, usually a conflict with another setting.
 func (c Config) refusedError(key, reason string) error {
 	return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s",
-		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), reason)
+		key, c.byKey[unicode15.ToLower(key)].Value, c.Origin(key), reason)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
@@ -55,14 +56,14 @@ func alertSettings() []Setting {
 // addHold adds a row to the table if raw sets the hold of an alert, so that listings show only the
 // holds that were set. It returns an *UnknownSettingError if there is no such alert.
 func (t *table) addHold(raw rawSetting) error {
-	key := strings.ToLower(raw.key)
-	if !strings.HasPrefix(key, strings.ToLower(holdPrefix)) || !strings.HasSuffix(key, strings.ToLower(holdSuffix)) {
+	key := unicode15.ToLower(raw.key)
+	if !strings.HasPrefix(key, unicode15.ToLower(holdPrefix)) || !strings.HasSuffix(key, unicode15.ToLower(holdSuffix)) {
 		return nil
 	}
 	var holds table
 	for _, rule := range alert.Rules() {
 		s := holdSetting(rule)
-		if strings.ToLower(s.Key) != key {
+		if unicode15.ToLower(s.Key) != key {
 			holds.list = append(holds.list, s)
 			continue
 		}

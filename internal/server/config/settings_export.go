@@ -5,6 +5,8 @@ import (
 	"math"
 	"net/netip"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Export holds the settings for scrapers of metrics.
@@ -113,7 +115,7 @@ func exportSettings() []Setting {
 // unknown one.
 func (c *Config) SNMPVersions() (v2c, v3 bool, err error) {
 	for name := range strings.SplitSeq(strings.Trim(c.SNMP.Versions, "; "), ";") {
-		switch strings.ToUpper(strings.TrimSpace(name)) {
+		switch unicode15.ToUpper(strings.TrimSpace(name)) {
 		case "V2C":
 			v2c = true
 		case "V3":

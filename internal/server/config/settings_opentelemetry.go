@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // OpenTelemetry holds the settings for OTLP. See openTelemetrySettings for their meanings.
@@ -75,7 +76,7 @@ func openTelemetrySettings() []Setting {
 		},
 	}
 	for _, signal := range []string{"Metrics", "Traces"} {
-		noun, upper := strings.ToLower(signal), strings.ToUpper(signal)
+		noun, upper := unicode15.ToLower(signal), unicode15.ToUpper(signal)
 		variable := "OTEL_EXPORTER_OTLP_" + upper
 		list = append(list, []Setting{
 			{Key: signal + ".Exporter", Default: "otlp", otelVariable: "OTEL_" + upper + "_EXPORTER", Doc: "`none` sends no " + noun + "."},
@@ -99,7 +100,7 @@ const otlpProtocol = "http/protobuf"
 
 // otelValue returns the unparsed value of a key below otelPrefix, or its default.
 func (p *parser) otelValue(name string) rawSetting {
-	key := strings.ToLower(otelPrefix + name)
+	key := unicode15.ToLower(otelPrefix + name)
 	raw := p.values[key]
 	raw.key = otelPrefix + name
 	if raw.text = strings.TrimSpace(raw.text); raw.text == "" {
@@ -116,7 +117,7 @@ func (p *parser) addOTelVariables(env []string) {
 	}
 	keys := map[string]string{}
 	for _, s := range openTelemetrySettings() {
-		keys[s.otelVariable] = strings.ToLower(s.Key)
+		keys[s.otelVariable] = unicode15.ToLower(s.Key)
 	}
 	for _, line := range env {
 		name, text, _ := strings.Cut(line, "=")
@@ -125,7 +126,7 @@ func (p *parser) addOTelVariables(env []string) {
 		case !strings.HasPrefix(name, "OTEL_") || text == "":
 		case name == "OTEL_SDK_DISABLED":
 			if strings.EqualFold(text, "true") {
-				p.values[strings.ToLower(otelPrefix+"Enabled")] = rawSetting{text: "false", origin: origin}
+				p.values[unicode15.ToLower(otelPrefix+"Enabled")] = rawSetting{text: "false", origin: origin}
 			}
 		case key == "":
 			p.warnings = append(p.warnings, Warning{
@@ -195,7 +196,7 @@ func (p *parser) otlpSignal(signal string) (OTLPSignal, error) {
 		return OTLPSignal{}, invalidOTelValue(endpoint, "a URL such as http://collector:4318, without credentials or a query")
 	}
 	if endpoint.key == otelPrefix+"Endpoint" {
-		u = u.JoinPath("v1", strings.ToLower(signal))
+		u = u.JoinPath("v1", unicode15.ToLower(signal))
 	}
 	pairs, err := parseOTelPairs(lookup("Headers"))
 	if err != nil {
@@ -203,7 +204,7 @@ func (p *parser) otlpSignal(signal string) (OTLPSignal, error) {
 	}
 	header := http.Header{}
 	for name, text := range pairs {
-		if strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "" {
+		if strings.Trim(unicode15.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "" {
 			return OTLPSignal{}, invalidOTelValue(lookup("Headers"), "a list of name=value with valid header names")
 		}
 		header.Set(name, text)

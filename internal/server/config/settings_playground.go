@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Playground holds the settings of a public demo server.
@@ -85,14 +87,14 @@ func (c *Config) completePlayground() error {
 			"a playground has no authentication and erases its data: for TLS, put a reverse proxy in front of it")
 	}
 	for _, key := range []string{"Cluster.Join", "Cluster.Seeds", "ServerUrl.Tcp", "PublicServerUrl.Tcp"} {
-		if c.byKey[strings.ToLower(key)].Value != "" {
+		if c.byKey[unicode15.ToLower(key)].Value != "" {
 			return c.refusedError(key, "a playground is a single node without a TCP port")
 		}
 	}
-	if key := "Monitoring.OpenTelemetry.Enabled"; strings.EqualFold(c.byKey[strings.ToLower(key)].Value, "true") {
+	if key := "Monitoring.OpenTelemetry.Enabled"; strings.EqualFold(c.byKey[unicode15.ToLower(key)].Value, "true") {
 		return c.refusedError(key, "a playground makes no outgoing connections")
 	}
-	for text := range strings.SplitSeq(c.byKey[strings.ToLower(trustedProxiesKey)].Value, ";") {
+	for text := range strings.SplitSeq(c.byKey[unicode15.ToLower(trustedProxiesKey)].Value, ";") {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
@@ -63,7 +64,7 @@ func querySettings() []Setting {
 // parseHintKinds returns the kinds that a value of Query.FailOnHints selects, in their usual
 // spelling. It also accepts semicolons, with which an array in a settings file is joined.
 func parseHintKinds(text string) (kinds []string, ok bool) {
-	switch strings.ToLower(strings.TrimSpace(text)) {
+	switch unicode15.ToLower(strings.TrimSpace(text)) {
 	case "", "false":
 		return nil, true
 	case "true":

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // seedsMax limits Cluster.Seeds, because a waiting node connects to each seed twice a second.
@@ -17,7 +19,7 @@ func seedSettings() []Setting {
 				"separated by `;`, in the same order on all nodes. Needs `Cluster.SecretFile`.",
 			store: func(c *Config, v value) {
 				for _, e := range v.endpoints {
-					c.Cluster.Seeds = append(c.Cluster.Seeds, strings.ToLower(e.String()))
+					c.Cluster.Seeds = append(c.Cluster.Seeds, unicode15.ToLower(e.String()))
 				}
 			},
 		},

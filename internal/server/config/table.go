@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // table holds all settings, indexed by key.
@@ -16,7 +17,7 @@ func newTable() *table {
 	t := &table{list: settings()}
 	t.byKey = make(map[string]*Setting, len(t.list))
 	for i := range t.list {
-		t.byKey[strings.ToLower(t.list[i].Key)] = &t.list[i]
+		t.byKey[unicode15.ToLower(t.list[i].Key)] = &t.list[i]
 	}
 	return t
 }
@@ -26,7 +27,7 @@ func newTable() *table {
 // setting, because ignoring that key would hide a typo.
 func (t *table) hasAcceptedPrefix(key string) bool {
 	for _, prefix := range acceptedPrefixes() {
-		prefix = strings.ToLower(prefix)
+		prefix = unicode15.ToLower(prefix)
 		if strings.HasPrefix(key, prefix) && len(key) > len(prefix) {
 			return !t.isLikelyTypo(key)
 		}

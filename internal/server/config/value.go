@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // parse converts text to a value of the setting's type. If text is invalid, want describes the
@@ -37,7 +38,7 @@ func (s *Setting) parse(text string) (v value, want string) {
 }
 
 func (s *Setting) parseBool(v value) (value, string) {
-	switch strings.ToLower(strings.TrimSpace(v.text)) {
+	switch unicode15.ToLower(strings.TrimSpace(v.text)) {
 	case "true":
 		v.flag = true
 	case "false":
@@ -83,7 +84,7 @@ func (s *Setting) parseChoice(v value) (value, string) {
 }
 
 func (s *Setting) parseEndpoints(v value) (value, string) {
-	isTCP := strings.HasSuffix(strings.ToLower(s.Key), ".tcp")
+	isTCP := strings.HasSuffix(unicode15.ToLower(s.Key), ".tcp")
 	for part := range strings.SplitSeq(v.text, ";") {
 		if part = strings.TrimSpace(part); part == "" {
 			continue

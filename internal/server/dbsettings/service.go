@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -152,10 +152,10 @@ func keepGuarantees(d *state.Database, object json.RawMessage) (map[string]strin
 	_ = json.Unmarshal(object, &properties)   // ParseSettings has accepted the object.
 	isNamed := map[string]bool{}
 	for key := range properties {
-		isNamed[strings.ToLower(key)] = true
+		isNamed[unicode15.ToLower(key)] = true
 	}
 	for key, value := range d.Settings {
-		if state.IsGuaranteeSetting(key) && !isNamed[strings.ToLower(key)] {
+		if state.IsGuaranteeSetting(key) && !isNamed[unicode15.ToLower(key)] {
 			settings[key] = value
 		}
 	}

@@ -198,7 +198,7 @@ func TestStream_WaitsForAcknowledgements(t *testing.T) {
 		disconnected := s.openStream("&ack=explicit")
 		batch := disconnected.wantBatch(`"@id":"a"`)
 		disconnected.Close()
-		synctest.Wait()
+		advanceTime(time.Second) // The transport briefly tries to drain the body before it disconnects.
 		s.wantResponse(http.StatusConflict, "POST", "ack?name=s&batch="+batch, "", "BatchExpiredException")
 
 		worker := s.openStream("&ack=explicit")

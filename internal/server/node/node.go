@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"log/slog"
+	"math"
 	mathrand "math/rand/v2"
 	"net"
 	"net/http"
@@ -150,6 +151,8 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 		ConnContext:       api.WithConn,
 		ConnState:         n.limiter.ConnState,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
+		// Only the size of the headers is limited, not their number.
+		MaxHeaderValueCount: math.MaxInt,
 	}
 	if p != nil {
 		p.LimitConnections(n.http)

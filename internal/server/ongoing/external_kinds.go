@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/security/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
@@ -79,7 +80,7 @@ func checkSink(bound boundTask, old state.OngoingTask, change *Change) error {
 // too, but only when the task runs.
 func (bound boundTask) checkTLS() error {
 	urls := bound.redactedTarget().URLs
-	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && bound.record.Encrypted {
+	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(unicode15.ToLower(u), "https://") }); i >= 0 && bound.record.Encrypted {
 		return &kindError{
 			FaultKind: fault.Invalid,
 			Text:      fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", bound.record.Name, urls[i]),

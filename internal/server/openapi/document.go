@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Document returns the OpenAPI 3.1 document for s, as JSON.
@@ -117,7 +119,7 @@ func (w *writer) paths() schema {
 // method's name in lower case. OpenAPI supports a fixed list of methods, so any other becomes an
 // "x-" extension.
 func OperationKey(method string) string {
-	method = strings.ToLower(method)
+	method = unicode15.ToLower(method)
 	if slices.Contains([]string{"get", "put", "post", "delete", "options", "head", "patch", "trace"}, method) {
 		return method
 	}
@@ -223,7 +225,7 @@ func operationID(pattern string) string {
 	}
 	words := strings.FieldsFunc(path, func(c rune) bool { return strings.ContainsRune("/-_.{}", c) })
 	for i, word := range words {
-		words[i] = strings.ToUpper(word[:1]) + word[1:]
+		words[i] = unicode15.ToUpper(word[:1]) + word[1:]
 	}
-	return strings.ToLower(method) + strings.Join(words, "")
+	return unicode15.ToLower(method) + strings.Join(words, "")
 }

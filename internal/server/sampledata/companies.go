@@ -3,7 +3,8 @@ package sampledata
 import (
 	"fmt"
 	"iter"
-	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // contact is the contact person of a company or supplier.
@@ -92,7 +93,7 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 				Metadata: metadata{"Suppliers"},
 			}
 			if g.rand.IntN(5) == 0 {
-				homePage := "http://" + strings.ToLower(surname) + ".example/"
+				homePage := "http://" + unicode15.ToLower(surname) + ".example/"
 				doc.HomePage = &homePage
 			}
 			if !yield(documentID("suppliers", i+1), doc) {
@@ -106,7 +107,7 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 // the first letters of name, and increments the last one until the code is unused.
 func externalID(name string, taken map[string]bool) string {
 	letters := make([]byte, 0, 5)
-	for _, r := range strings.ToUpper(name) {
+	for _, r := range unicode15.ToUpper(name) {
 		if r >= 'A' && r <= 'Z' && len(letters) < 5 {
 			letters = append(letters, byte(r))
 		}

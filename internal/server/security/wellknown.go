@@ -4,10 +4,10 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/security/access"
@@ -78,7 +78,7 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 // containsThumbprint reports whether list contains the SHA-1 or SHA-256 hash of c in upper case.
 func containsThumbprint(list []string, c *x509.Certificate) bool {
 	return len(list) > 0 &&
-		(slices.Contains(list, cert.Thumbprint(c)) || slices.Contains(list, strings.ToUpper(cert.Fingerprint(c))))
+		(slices.Contains(list, cert.Thumbprint(c)) || slices.Contains(list, unicode15.ToUpper(cert.Fingerprint(c))))
 }
 
 // hasWellKnownIssuer reports whether chain is a valid client certificate chain whose root is one of

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -129,7 +130,7 @@ func UnusedName(name string, isTaken func(string) bool) string {
 // NewAssignment returns the assignment that a client requests. A task without a mentor (its
 // preferred node) is never pinned.
 func NewAssignment(mentor string, pinned bool) state.Assignment {
-	return state.Assignment{Mentor: strings.ToUpper(mentor), Pinned: pinned && mentor != ""}
+	return state.Assignment{Mentor: unicode15.ToUpper(mentor), Pinned: pinned && mentor != ""}
 }
 
 // Reassign returns the Assign field of a command that changes the assignment of a task of d. It

@@ -2,9 +2,9 @@ package taskconfig
 
 import (
 	"path/filepath"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
@@ -34,7 +34,7 @@ func (s *Service) isInDataDirBelowRoot(folder string) bool {
 	contains := func(dir, path string) bool {
 		dir, _ = filepath.Abs(dir) // without a working directory, both paths become empty and compare equal
 		path, _ = filepath.Abs(path)
-		rel, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
+		rel, err := filepath.Rel(unicode15.ToLower(dir), unicode15.ToLower(path))
 		return err == nil && filepath.IsLocal(rel)
 	}
 	return contains(s.config.DataDir, folder) && contains(s.config.Backup.LocalRoot, s.config.DataDir)

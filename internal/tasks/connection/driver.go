@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // The names of drivers. A driver is the code that connects to one kind of system; package
@@ -54,7 +56,7 @@ func (c String) Driver() (name string, err error) {
 
 // sqlDriver returns the name of the driver for FactoryName, or "" if there is none.
 func (s SQLSettings) sqlDriver() string {
-	switch strings.ToLower(s.FactoryName) {
+	switch unicode15.ToLower(s.FactoryName) {
 	case "npgsql":
 		return PostgreSQLDriver
 	case "mysql.data.mysqlclient", "mysqlconnector.mysqlconnectorfactory", "mysqlconnector":

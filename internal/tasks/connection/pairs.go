@@ -3,6 +3,8 @@ package connection
 import (
 	"strings"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Pair is one key=value pair of a connection string in ADO.NET syntax.
@@ -20,7 +22,7 @@ func (p Pair) Name() string {
 		if unicode.IsSpace(r) || r == '_' || r == '-' {
 			return -1
 		}
-		return unicode.ToLower(r)
+		return unicode15.ToLowerRune(r)
 	}, p.Key)
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
@@ -128,13 +129,13 @@ func (c String) changesRecipientSecrets(stored Secrets) bool {
 func isSecretName(key string) bool {
 	return containsAnyFold(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey",
 		"key.pem", "jaas", "oauthbearer.config") ||
-		strings.HasSuffix(strings.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
+		strings.HasSuffix(unicode15.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
 }
 
 // containsAnyFold reports whether text contains any of words, which must be in lower case. It
 // ignores the case of text and the spaces in it.
 func containsAnyFold(text string, words ...string) bool {
-	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
+	text = unicode15.ToLower(strings.ReplaceAll(text, " ", ""))
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Kind gives access to one type of definition in one database. Definitions are JSON objects with a
@@ -66,7 +68,7 @@ type File struct {
 
 // baseName returns the name of the file in lower case, without its folder and extension.
 func (f File) baseName() string {
-	return strings.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
+	return unicode15.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
 }
 
 // Export returns the files of all definitions.
@@ -97,11 +99,11 @@ func (k *Kind) listSorted() (list []Stored, paths []string, err error) {
 	slices.SortFunc(list, func(a, b Stored) int { return strings.Compare(a.Name, b.Name) })
 	uses := map[string]int{}
 	for _, s := range list {
-		uses[strings.ToLower(fileName(s.Name))]++
+		uses[unicode15.ToLower(fileName(s.Name))]++
 	}
 	for _, s := range list {
 		name := fileName(s.Name)
-		if uses[strings.ToLower(name)] > 1 && name != s.Name {
+		if uses[unicode15.ToLower(name)] > 1 && name != s.Name {
 			sum := sha256.Sum256([]byte(s.Name))
 			name = fmt.Sprintf("%s-%x", name, sum[:4])
 		}

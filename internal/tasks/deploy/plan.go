@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Action specifies what a plan does about one difference.
@@ -109,7 +111,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 	}
 	stored, seen := map[string]*Stored{}, map[string]string{}
 	for i := range list {
-		stored[strings.ToLower(list[i].Name)] = &list[i]
+		stored[unicode15.ToLower(list[i].Name)] = &list[i]
 	}
 	for _, f := range files {
 		c := &Change{Kind: k.Name, File: f.File, kind: k}
@@ -118,7 +120,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 			if c.Name, _ = c.Desired["Name"].(string); k.NamedByFile {
 				c.Name = f.baseName()
 			}
-			switch key := strings.ToLower(c.Name); {
+			switch key := unicode15.ToLower(c.Name); {
 			case key == "":
 				err = errors.New("it has no Name")
 			case seen[key] != "":
@@ -133,7 +135,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 		}
 	}
 	for i, s := range list {
-		if seen[strings.ToLower(s.Name)] == "" && !slices.Contains(k.Optional, s.Name) {
+		if seen[unicode15.ToLower(s.Name)] == "" && !slices.Contains(k.Optional, s.Name) {
 			old, _ := k.portablePart(s.Text) // a definition that is not a JSON object can still be deleted
 			withoutFile = append(withoutFile, &Change{
 				Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k,

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Warnings describes the properties of files that the server accepts, but may ignore. It skips the
@@ -24,7 +26,7 @@ func (p Plan) Warnings(files []File, loadSchema func(kind string) ([]byte, error
 		if refused[f.File] {
 			continue
 		}
-		kind := strings.ToLower(path.Dir(f.File))
+		kind := unicode15.ToLower(path.Dir(f.File))
 		if kind == "settings" {
 			kind = f.baseName()
 		}

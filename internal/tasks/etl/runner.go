@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
@@ -95,7 +95,7 @@ func (r *Runner) Prune(exists func(task uint64) bool) {
 func (r *Runner) withTransformState(task uint64, transform string, fn func(*transformState)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	key := transformKey{task, strings.ToLower(transform)}
+	key := transformKey{task, unicode15.ToLower(transform)}
 	if r.states[key] == nil {
 		r.states[key] = &transformState{}
 	}

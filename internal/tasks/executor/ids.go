@@ -8,6 +8,7 @@ import (
 	"sync"
 	"weak"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
@@ -139,10 +140,10 @@ func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identi
 	cmd := values.NextIdentities{Name: db.Name()}
 	takeIndex := map[string]int{} // index in cmd.Takes, by lower-case identity name
 	for _, p := range identityPuts {
-		i, ok := takeIndex[strings.ToLower(p.identity)]
+		i, ok := takeIndex[unicode15.ToLower(p.identity)]
 		if !ok {
 			i = len(cmd.Takes)
-			takeIndex[strings.ToLower(p.identity)] = i
+			takeIndex[unicode15.ToLower(p.identity)] = i
 			cmd.Takes = append(cmd.Takes, values.IdentityRequest{Identity: p.identity})
 		}
 		cmd.Takes[i].Count++
@@ -156,7 +157,7 @@ func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identi
 		lastAssigned[i] = result.Numbers[i] - take.Count
 	}
 	for _, p := range identityPuts {
-		i := takeIndex[strings.ToLower(p.identity)]
+		i := takeIndex[unicode15.ToLower(p.identity)]
 		lastAssigned[i]++
 		prefix := strings.TrimSuffix(p.identity, "|") + string(rune(p.put.In.Separator))
 		p.put.In.ID = prefix + strconv.FormatInt(lastAssigned[i], 10)

@@ -2,9 +2,9 @@ package job
 
 import (
 	"encoding/json"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -12,7 +12,7 @@ import (
 // FeedStartingPoint translates the shorthands that operators use, "beginning", "now" and "last",
 // into starting points for feed.Start. It returns other values unchanged.
 func FeedStartingPoint(from string) string {
-	switch strings.ToLower(from) {
+	switch unicode15.ToLower(from) {
 	case Beginning:
 		return ""
 	case "now", "last":

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Kind is a kind of target, as named in the API.
@@ -113,7 +115,7 @@ func ParseURL(text string) (Destination, error) {
 	const forms = "use a path, s3://BUCKET/FOLDER, azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST/FOLDER"
 	scheme, rest, isURL := strings.Cut(text, "://")
 	host, folder, _ := strings.Cut(rest, "/")
-	switch scheme = strings.ToLower(scheme); {
+	switch scheme = unicode15.ToLower(scheme); {
 	case !isURL && text != "":
 		return LocalDestination(text), nil
 	case scheme == "file" && host == "" && folder != "":

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // secretPrefix is the prefix that every SecretName of a target must have. A password is sent to
@@ -115,9 +117,9 @@ func isValidName(text, allowed string, minLen, maxLen int) bool {
 // this file follow the same convention.
 func (s *S3Settings) problem() string {
 	switch {
-	case !isValidName(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
+	case !isValidName(unicode15.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
 		return "BucketName must have 3 to 63 letters, digits, dots or hyphens. A folder in the bucket goes into RemoteFolderName"
-	case !isValidName(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
+	case !isValidName(unicode15.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
 		return "AwsRegionName must be a name such as us-east-1"
 	case s.AwsAccessKey == "" && s.SecretName == "":
 		return "AwsAccessKey is required. The credentials of the machine are never used: to get temporary ones, set GetBackupConfigurationScript"
@@ -158,7 +160,7 @@ func (s *AzureSettings) problem() string {
 // but exactly one colon means "host:port", which is rejected.
 func (s *SFTPSettings) problem() string {
 	switch {
-	case !isValidName(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
+	case !isValidName(unicode15.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
 		return "Host must be a host name or an IP address, without a user, a port or a path"
 	case s.Port < 0 || s.Port > 65535:
 		return "Port must be between 1 and 65535"

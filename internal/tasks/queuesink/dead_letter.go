@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
@@ -30,7 +30,7 @@ func deadLetterID(m *consume.Message) string {
 	case m.ID != "":
 		return m.Queue + "/" + hash(m.Queue, m.Source, m.ID, string(m.Body))[:20]
 	}
-	return m.Queue + "/" + strings.ToLower(rand.Text()[:20])
+	return m.Queue + "/" + unicode15.ToLower(rand.Text()[:20])
 }
 
 // deadLetter returns the dead letter for a failed item. The broker keeps no copy of an acknowledged

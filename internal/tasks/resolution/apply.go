@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -291,7 +292,7 @@ func runScript(ctx context.Context, db Database, text string, versions []docstor
 		return nil, false, err
 	}
 	// The seed gives each document its own random numbers, which are the same on every node.
-	seed := uint64(crc32.ChecksumIEEE([]byte(strings.ToLower(versions[0].ID))))
+	seed := uint64(crc32.ChecksumIEEE([]byte(unicode15.ToLower(versions[0].ID))))
 	result, err := engine.Run(ctx, program, script.Input{Args: argsDoc, Limits: limits, Seed: seed})
 	switch {
 	case err != nil:

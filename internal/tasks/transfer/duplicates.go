@@ -10,6 +10,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // seenID holds the hashes of an ID as it was first spelled, and of its latest document.
@@ -35,7 +36,7 @@ func (a *idAssigner) record(e *entry, doc jsondoc.Doc) (otherCase bool) {
 	return false
 }
 
-func idKey(id string) uint64 { return xxh3.HashString(strings.ToLower(id)) }
+func idKey(id string) uint64 { return xxh3.HashString(unicode15.ToLower(id)) }
 
 // DuplicateFinder finds repeated IDs in a sequence of plain files. The zero value is ready to use.
 type DuplicateFinder struct {

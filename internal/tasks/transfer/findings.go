@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
@@ -90,7 +91,7 @@ func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 		if err != nil || docstore.CheckID(key) != nil {
 			return true
 		}
-		key = strings.Clone(strings.ToLower(key))
+		key = strings.Clone(unicode15.ToLower(key))
 		_, seen := k.values[key]
 		k.values[key] = struct{}{}
 		return seen
@@ -168,7 +169,7 @@ func collectionFromFileName(source string) string {
 	var collection []rune
 	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
 		if runes := []rune(word); unicode.IsLetter(runes[0]) {
-			collection = append(append(collection, unicode.ToUpper(runes[0])), runes[1:]...)
+			collection = append(append(collection, unicode15.ToUpperRune(runes[0])), runes[1:]...)
 		}
 	}
 	return string(collection)

@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
@@ -51,7 +52,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		}
 	}
 	if item.IsMongoKey && opts.IDProperty == "" && collection != "" {
-		e.fallbackID = opts.IDPrefix + strings.ToLower(collection) + "/" + e.id
+		e.fallbackID = opts.IDPrefix + unicode15.ToLower(collection) + "/" + e.id
 	}
 	switch {
 	case opts.IDProperty != "" && (e.id == "" || item.ForeignID):
@@ -113,7 +114,7 @@ func (o *ImportOptions) generatedPrefix(collection string) string {
 	if o.IDPrefix != "" || collection == "" || strings.HasPrefix(collection, "@") {
 		return o.IDPrefix
 	}
-	return strings.ToLower(collection) + "/"
+	return unicode15.ToLower(collection) + "/"
 }
 
 // derivedID returns an ID that depends only on the row's content and position, the file name and
@@ -121,7 +122,7 @@ func (o *ImportOptions) generatedPrefix(collection string) string {
 func (imp *importer) derivedID(item *dump.Item, collection string) string {
 	ids := &imp.ids
 	if ids.prefix == "" || ids.collection != collection {
-		ids.collection, ids.seed = collection, xxh3.HashString(uncompressedName(imp.options.Source)+"\x00"+strings.ToLower(collection))
+		ids.collection, ids.seed = collection, xxh3.HashString(uncompressedName(imp.options.Source)+"\x00"+unicode15.ToLower(collection))
 		ids.prefix = imp.options.generatedPrefix(collection) + string(appendBase32(nil, ids.seed, idFileChars)) + "-"
 	}
 	ids.buf = imp.file.AppendHashInput(ids.buf[:0], item)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
@@ -153,7 +154,7 @@ func setCount(dst *int64) func(string) string {
 
 func setChoice[T any](dst *T, choices map[string]T, want string) func(string) string {
 	return func(value string) string {
-		choice, ok := choices[strings.ToLower(value)]
+		choice, ok := choices[unicode15.ToLower(value)]
 		*dst = choice
 		return wantIfInvalid(ok, want)
 	}

@@ -2,4 +2,4 @@
 // user of the Go client downloads.
 module github.com/rookerydb/rookery/test/released/testdata
 
-go 1.26
+go 1.27.0

@@ -1,8 +1,9 @@
 package docrow
 
 import (
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // AppendFolded appends s in the case-folded form in which IDs and collection names are compared.
@@ -26,7 +27,7 @@ func AppendFolded[S string | []byte](dst []byte, s S) []byte {
 // Invalid UTF-8 becomes U+FFFD. That never happens to a stored ID, because such IDs are rejected.
 func appendFoldedRunes(dst []byte, s string) []byte {
 	for _, r := range s {
-		dst = utf8.AppendRune(dst, unicode.ToLower(r))
+		dst = utf8.AppendRune(dst, unicode15.ToLowerRune(r))
 	}
 	return dst
 }

@@ -2,9 +2,9 @@ package foreign
 
 import (
 	"bytes"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Mongo is the dialect for MongoDB's Extended JSON, in its canonical, relaxed and legacy forms.
@@ -89,7 +89,7 @@ func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 		return invalidf("the $id of a DBRef is %s, which cannot be converted to an ID", key.Raw())
 	}
 	if !unique {
-		id = strings.ToLower(collection) + "/" + id
+		id = unicode15.ToLower(collection) + "/" + id
 	}
 	c.text = jsondoc.AppendString(c.text[:start], escapeTrailingSeparator(id))
 	c.Log.Count(Finding{What: "DBRefs converted to document IDs"})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // This file converts the items in the dumps of RavenDB 3.
@@ -60,7 +61,7 @@ func (c *Converter) appendRaven3Metadata(meta jsondoc.Value) {
 func (c *Converter) raven3Collection(meta jsondoc.Value) string {
 	collection := stringField(meta, "Raven-Entity-Name")
 	switch {
-	case strings.HasPrefix(strings.ToLower(stringField(meta, "@id")), "raven/hilo/"):
+	case strings.HasPrefix(unicode15.ToLower(stringField(meta, "@id")), "raven/hilo/"):
 		return "@hilo"
 	case stringField(meta, "Raven-Document-Revision-Status") == "Historical":
 		collection += "Revisions"

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // RootPath is the path of a file's top-level object, for files in which its properties are the
@@ -115,7 +116,7 @@ func isEnvelope(v jsondoc.Value) bool {
 		return true
 	}
 	for name := range v.Fields() {
-		if !slices.Contains(envelopeNames, strings.ReplaceAll(strings.ToLower(name), "_", "")) {
+		if !slices.Contains(envelopeNames, strings.ReplaceAll(unicode15.ToLower(name), "_", "")) {
 			return false
 		}
 	}

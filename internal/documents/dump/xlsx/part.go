@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 var errTokenTooLarge = fmt.Errorf("a cell or XML element exceeds %d MiB", tokenBytesMax>>20)
@@ -24,7 +26,7 @@ type part struct {
 }
 
 func (w *Workbook) openPart(name string) *part {
-	file := w.files[strings.ToLower(name)]
+	file := w.files[unicode15.ToLower(name)]
 	if file == nil {
 		return &part{err: fmt.Errorf("the part %q is missing", name)}
 	}
@@ -36,7 +38,7 @@ func (w *Workbook) openPart(name string) *part {
 
 // openListPart opens a part whose content the caller keeps in memory.
 func (w *Workbook) openListPart(name string) *part {
-	if file := w.files[strings.ToLower(name)]; file != nil && file.UncompressedSize64 > listPartBytesMax {
+	if file := w.files[unicode15.ToLower(name)]; file != nil && file.UncompressedSize64 > listPartBytesMax {
 		return &part{err: fmt.Errorf("the part %q exceeds %d MiB", name, listPartBytesMax>>20)}
 	}
 	return w.openPart(name)

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // CellType is the type of a cell's value.
@@ -153,7 +155,7 @@ func (r *Rows) readCell(column int) (Cell, error) {
 
 // columnNumber returns the column of a reference such as AB12, from 1, or 0 if it names none.
 func columnNumber(reference string) (n int) {
-	for _, c := range strings.ToUpper(strings.TrimPrefix(reference, "$")) {
+	for _, c := range unicode15.ToUpper(strings.TrimPrefix(reference, "$")) {
 		if c < 'A' || c > 'Z' || n > columnsMax {
 			break
 		}

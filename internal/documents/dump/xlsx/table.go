@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A Table is a range of a sheet that the workbook declares as a table. Rows and columns count from 1.
@@ -22,7 +24,7 @@ type Table struct {
 func (w *Workbook) Tables(sheet Sheet) (tables []Table) {
 	related, _ := w.loadRelationships(sheet.part)
 	for _, name := range related.tables[:min(len(related.tables), tablesMax)] {
-		if file := w.files[strings.ToLower(name)]; file == nil || file.UncompressedSize64 > tablePartBytesMax {
+		if file := w.files[unicode15.ToLower(name)]; file == nil || file.UncompressedSize64 > tablePartBytesMax {
 			continue
 		}
 		if table, ok := readTable(w.openPart(name)); ok {

@@ -10,6 +10,8 @@ import (
 	"path"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // ErrNotWorkbook reports a valid ZIP archive that holds something else.
@@ -72,7 +74,7 @@ func openAt(content io.ReaderAt, size int64, budget *memoryBudget) (*Workbook, e
 		sharedOffsets: blockBuffer{budget: budget},
 	}
 	for _, f := range archive.File {
-		w.files[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
+		w.files[unicode15.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
 	}
 	if w.files["_rels/.rels"] == nil {
 		return nil, ErrNotWorkbook
@@ -184,7 +186,7 @@ func (w *Workbook) loadStyles(name string) error {
 }
 
 func (w *Workbook) loadSharedStrings(name string) error {
-	if w.files[strings.ToLower(name)] == nil {
+	if w.files[unicode15.ToLower(name)] == nil {
 		return nil // A cell that needs the table reports that its string is missing.
 	}
 	p := w.openPart(name)

@@ -2,15 +2,15 @@ package inverted
 
 import (
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // appendFolded appends a document ID in lowercase, as in the keys of the document store.
-func appendFolded(dst, id []byte) []byte { return appendLower(dst, id, unicode.ToLower) }
+func appendFolded(dst, id []byte) []byte { return appendLower(dst, id, unicode15.ToLowerRune) }
 
 // appendFoldedText appends a value in the form in which it is compared when case is ignored.
 func appendFoldedText(dst, s []byte) []byte { return appendLower(dst, s, scalar.FoldRune) }
@@ -21,7 +21,7 @@ func (f *Field) foldRune(r rune) rune {
 	case f.exact:
 		return r
 	case f.Name == FieldID:
-		return unicode.ToLower(r)
+		return unicode15.ToLowerRune(r)
 	case f.analyzer != nil:
 		return f.analyzer.FoldRune(r)
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A Culture holds the conventions of a language and region. A nil Culture is the invariant one.
@@ -47,7 +48,7 @@ var cultures = sync.OnceValue(func() map[string]func() *Culture {
 	byName := map[string]func() *Culture{}
 	for line := range strings.Lines(cultureLines) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(line, `{"Name":"`), `"`)
-		byName[strings.ToLower(name)] = sync.OnceValue(func() *Culture {
+		byName[unicode15.ToLower(name)] = sync.OnceValue(func() *Culture {
 			c := new(Culture)
 			err := json.Unmarshal([]byte(line), c)
 			invariant.Assert(err == nil, "decode culture %q: %v", name, err)
@@ -59,7 +60,7 @@ var cultures = sync.OnceValue(func() map[string]func() *Culture {
 
 // FindCulture returns the culture with a name such as de-DE or de. The empty name means the invariant one.
 func FindCulture(name string) (*Culture, error) {
-	if decode := cultures()[strings.ToLower(name)]; decode != nil {
+	if decode := cultures()[unicode15.ToLower(name)]; decode != nil {
 		return decode(), nil
 	}
 	return nil, fmt.Errorf("the culture %.20q is not supported for formatting", name)

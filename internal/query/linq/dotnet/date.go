@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // fixedDatePatterns holds the standard date formats that are the same in all cultures.
@@ -25,7 +27,7 @@ func (c *Culture) datePattern(layout string) string {
 	case "G", "":
 		return patterns["d"] + " " + patterns["T"]
 	case "m", "y":
-		return patterns[strings.ToUpper(layout)]
+		return patterns[unicode15.ToUpper(layout)]
 	}
 	return cmp.Or(fixedDatePatterns[layout], patterns[layout], layout)
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Number is a number that Culture.FormatNumber can format.
@@ -226,7 +228,7 @@ func formatBits(v Number, letter byte, digits int) (string, bool) {
 	}
 	s, _ := FormatInteger(n, base)
 	if letter == 'X' {
-		s = strings.ToUpper(s)
+		s = unicode15.ToUpper(s)
 	}
 	return strings.Repeat("0", max(0, digits-len(s))) + s, err == nil
 }

@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // NumberStyle is a set of .NET's NumberStyles, which select the notations that a number may have.
@@ -66,7 +68,7 @@ func NormalizeInteger(s, typ string, base int64) (string, error) {
 		return s, err
 	}
 	if base == 16 {
-		s = strings.TrimPrefix(strings.ToLower(s), "0x")
+		s = strings.TrimPrefix(unicode15.ToLower(s), "0x")
 	}
 	bits := integerBits[typ]
 	n, err := strconv.ParseUint(s, int(base), max(bits, -bits))

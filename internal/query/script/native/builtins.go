@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A builtin is a method or a global function with up to two arguments. Missing ones are undefined.
@@ -13,9 +15,9 @@ type builtin func(m *Machine, this, a, b Value) Value
 func findMethod(name string, arguments int) builtin {
 	switch name + "/" + strconv.Itoa(arguments) {
 	case "toLowerCase/0":
-		return textMethod(strings.ToLower)
+		return textMethod(unicode15.ToLower)
 	case "toUpperCase/0":
-		return textMethod(strings.ToUpper)
+		return textMethod(unicode15.ToUpper)
 	case "trim/0":
 		return textMethod(strings.TrimSpace)
 	case "startsWith/1":

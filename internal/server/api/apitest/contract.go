@@ -16,6 +16,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
@@ -157,7 +158,7 @@ func (c *Contract) Check(trip *RoundTrip) (problems []string) {
 func (c *Contract) checkQuery(op map[string]any, query string) (problems []string) {
 	received := map[string][]string{}
 	for _, p := range web.ParseParams(query) {
-		name := strings.ToLower(p.Name)
+		name := unicode15.ToLower(p.Name)
 		received[name] = append(received[name], p.Value)
 	}
 	params, _ := op["parameters"].([]any)
@@ -167,8 +168,8 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 			continue
 		}
 		name, _ := p["name"].(string)
-		values, sent := received[strings.ToLower(name)]
-		delete(received, strings.ToLower(name))
+		values, sent := received[unicode15.ToLower(name)]
+		delete(received, unicode15.ToLower(name))
 		if !sent && p["required"] == true {
 			problems = append(problems, fmt.Sprintf("parameter %s is missing, but the request succeeded", name))
 		}
@@ -195,7 +196,7 @@ func matchesSchema(s map[string]any, v string) bool {
 		_, err := strconv.ParseInt(v, 10, 64)
 		return err == nil
 	case "boolean":
-		_, err := strconv.ParseBool(strings.ToLower(v))
+		_, err := strconv.ParseBool(unicode15.ToLower(v))
 		return err == nil
 	}
 	values, ok := s["enum"].([]any)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -269,7 +270,7 @@ func (b *bulkRequest) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
 			return b.h.bulkKinds[i].decode(b, v)
 		}
 	}
-	if strings.HasPrefix(strings.ToLower(typ), "compareexchange") {
+	if strings.HasPrefix(unicode15.ToLower(typ), "compareexchange") {
 		return bulkCommand{}, &web.InvalidError{
 			What: "property Type", Value: typ, Want: "TransactionMode ClusterWide for a batch with such a command",
 		}

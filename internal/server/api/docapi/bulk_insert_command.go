@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -151,7 +152,7 @@ func (b *bulkInsert) decodeObject(stream *bulkinsert.Reader, c bulkinsert.Comman
 	if err != nil {
 		return err
 	}
-	switch strings.ToLower(typ) {
+	switch unicode15.ToLower(typ) {
 	case "heartbeat":
 		return nil
 	case "put":

@@ -3,9 +3,9 @@ package docapi
 import (
 	"encoding/json"
 	"strconv"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -53,7 +53,7 @@ func (h *handler) getSchema(r *web.Request) error {
 	for i, f := range description.Fields {
 		fields[i] = field{Path: f.Path, Count: f.Count, Types: map[string]int{}, Samples: f.Samples}
 		for _, t := range f.Types {
-			fields[i].Types[strings.ToLower(jsonKindNames[t.Kind])] = t.Count
+			fields[i].Types[unicode15.ToLower(jsonKindNames[t.Kind])] = t.Count
 		}
 	}
 	return r.JSON(struct {

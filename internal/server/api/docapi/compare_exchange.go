@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"iter"
 	"net/http"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -200,7 +200,7 @@ func (h *handler) writeExchangeIncludes(r *web.Request, loaded []render.LoadedDo
 				return nil
 			}
 			key := field.Str()
-			folded := strings.ToLower(key)
+			folded := unicode15.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {
 				return nil
 			}

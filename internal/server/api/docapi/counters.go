@@ -1,10 +1,10 @@
 package docapi
 
 import (
-	"strings"
 	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -183,7 +183,7 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 		return op, err
 	}
 	var ok bool
-	if op.Kind, ok = counterOpKinds[strings.ToLower(typ)]; !ok {
+	if op.Kind, ok = counterOpKinds[unicode15.ToLower(typ)]; !ok {
 		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete, Get or GetAll"}
 	}
 	if op.Kind == counter.GetAll {
@@ -307,17 +307,17 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) error {
 	r.Str(`,"CountersDetail":{"Counters":[`)
 	lastOpIndex := map[string]int{} // of the counters that exist at the end
 	for i := range c.Ops {
-		if name := strings.ToLower(c.Ops[i].Name); c.Out.Outcomes[i].Exists {
+		if name := unicode15.ToLower(c.Ops[i].Name); c.Out.Outcomes[i].Exists {
 			lastOpIndex[name] = i
 		} else {
 			delete(lastOpIndex, name)
 		}
 		for _, listed := range c.Out.Lists[i] {
-			lastOpIndex[strings.ToLower(listed.Name)] = i
+			lastOpIndex[unicode15.ToLower(listed.Name)] = i
 		}
 	}
 	isLast := func(name string, i int) bool {
-		last, ok := lastOpIndex[strings.ToLower(name)]
+		last, ok := lastOpIndex[unicode15.ToLower(name)]
 		return ok && last == i
 	}
 	list := counterList{Response: r}

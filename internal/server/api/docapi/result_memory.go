@@ -3,10 +3,10 @@ package docapi
 import (
 	"bytes"
 	"iter"
-	"strings"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -76,7 +76,7 @@ func counterOpBytesMin(op *counter.Op) int64 {
 type nameFilter []byte
 
 func (f nameFilter) locate(name string) (cell *byte, mask byte) {
-	bit := xxh3.HashString(strings.ToLower(name)) % (8 * uint64(len(f)))
+	bit := xxh3.HashString(unicode15.ToLower(name)) % (8 * uint64(len(f)))
 	return &f[bit/8], 1 << (bit % 8)
 }
 
@@ -138,7 +138,7 @@ func missingCounterOps(tx *storage.ReadTx, db *database.DB, changes []*database.
 func estimateListedCounters(tx *storage.ReadTx, db *database.DB, changes []*database.ChangeCounters) (listed int64) {
 	countByID := map[string]int64{}
 	for _, c := range changes {
-		id := strings.ToLower(c.ID)
+		id := unicode15.ToLower(c.ID)
 		count, ok := countByID[id]
 		if !ok {
 			doc, _, _ := db.Store().GetWithoutBody(tx, c.ID) // The write reports any error.

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"iter"
 	"strconv"
-	"strings"
 
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -49,12 +49,12 @@ func resolveIncludes(loader *render.Loader, loaded []render.LoadedDocument, path
 	seen := make(map[string]bool, len(loaded))
 	for i := range loaded {
 		if loaded[i].Found {
-			seen[strings.ToLower(loaded[i].Doc.ID)] = true
+			seen[unicode15.ToLower(loaded[i].Doc.ID)] = true
 		}
 	}
 	var related []render.LoadedDocument
 	include := func(id string) error {
-		key := strings.ToLower(id)
+		key := unicode15.ToLower(id)
 		if seen[key] {
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -34,7 +35,7 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
 	return &database.Idempotency{
 		ID:             receipt.ID{Writer: writer, Number: number},
-		AttemptedNodes: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedNodesHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
+		AttemptedNodes: strings.FieldsFunc(unicode15.ToUpper(strings.Join(r.Header[web.TriedNodesHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		BuildResponse: func() ([]byte, error) {
 			// Roll the write back if the client has disconnected. The client may have retried on
 			// another node, and this attempt must not get a later timestamp than that retry. The

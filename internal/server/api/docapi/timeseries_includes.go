@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -28,7 +29,7 @@ type seriesInclude struct {
 func parseSeriesIncludes(params web.Params) (list []seriesInclude, err error) {
 	for i, param := range params {
 		var decode func(name string, rest web.Params) (seriesInclude, error)
-		switch strings.ToLower(param.Name) {
+		switch unicode15.ToLower(param.Name) {
 		case "timeseries":
 			decode = decodeRangeInclude
 		case "timeseriestime":

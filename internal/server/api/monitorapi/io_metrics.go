@@ -2,10 +2,10 @@ package monitorapi
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -15,7 +15,7 @@ import (
 // by minute, and the most recent events for each file. With format=file, it returns an export for
 // download instead.
 func (h *handler) getIOMetrics(r *web.Request) error {
-	switch format := r.Params.Get("format"); strings.ToLower(format) {
+	switch format := r.Params.Get("format"); unicode15.ToLower(format) {
 	case "", "json":
 		return h.writeIOMetrics(r)
 	case "file":

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
-	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
@@ -149,7 +149,7 @@ func (h *handler) resetIndex(r *web.Request) error {
 		return err
 	}
 	reset := r.DB.Indexes().Reset
-	switch mode := r.Params.Get("mode"); strings.ToLower(mode) {
+	switch mode := r.Params.Get("mode"); unicode15.ToLower(mode) {
 	case "", "inplace":
 	case "sidebyside":
 		reset = r.DB.Indexes().ResetSideBySide

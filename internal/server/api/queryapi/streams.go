@@ -2,9 +2,9 @@ package queryapi
 
 import (
 	"iter"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -36,7 +36,7 @@ const (
 // readStreamFormat reads the parameter "format" and sets the matching content type.
 func readStreamFormat(r *web.Request) (streamFormat, error) {
 	text := r.Params.Get("format")
-	switch strings.ToLower(text) {
+	switch unicode15.ToLower(text) {
 	case "", "json":
 		return streamJSON, nil
 	case "jsonl":

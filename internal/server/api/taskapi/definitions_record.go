@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/query"
@@ -95,7 +96,7 @@ func (d deployment) codeKind(analyzersOrSorters state.CodeKind, check func(state
 		return c, err
 	}
 	return &deploy.Kind{
-		Name: strings.TrimSuffix(string(analyzersOrSorters), "s"), Folder: strings.ToLower(string(analyzersOrSorters)),
+		Name: strings.TrimSuffix(string(analyzersOrSorters), "s"), Folder: unicode15.ToLower(string(analyzersOrSorters)),
 		List: func() (list []deploy.Stored, _ error) {
 			all, err := d.executor.Code(d.record.Name, analyzersOrSorters)
 			definedByDatabase := d.record.OwnCode(analyzersOrSorters)

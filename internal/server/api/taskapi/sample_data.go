@@ -3,10 +3,10 @@ package taskapi
 import (
 	"bytes"
 	"fmt"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -23,7 +23,7 @@ func (h *handler) postSampleData(r *web.Request) error {
 	kinds := r.Params.All("operateOnTypes")
 	withRevisions, withIndexes := false, len(kinds) == 0
 	for _, kind := range kinds {
-		switch strings.ToLower(kind) {
+		switch unicode15.ToLower(kind) {
 		case "documents", "attachments", "":
 		case "indexes":
 			withIndexes = true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -222,7 +223,7 @@ func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.
 		change.From = &from
 	}
 	if props.readString("MentorNode", &mentor) {
-		change.Mentor = new(strings.ToUpper(mentor))
+		change.Mentor = new(unicode15.ToUpper(mentor))
 	}
 	if props.readBool("Disabled", &disabled) {
 		change.Disabled = &disabled

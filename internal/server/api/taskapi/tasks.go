@@ -3,9 +3,9 @@ package taskapi
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -122,7 +122,7 @@ func (h *handler) assignTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	node := strings.ToUpper(r.Params.Get("node"))
+	node := unicode15.ToUpper(r.Params.Get("node"))
 	if pin && node == "" {
 		return &web.InvalidError{What: "parameter node", Want: "the tag of the node to pin the task to"}
 	}

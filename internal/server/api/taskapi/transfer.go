@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -258,7 +259,7 @@ func transferOptions(r *web.Request, text []byte) (opts dump.Options, err error)
 func readFileFormat(r *web.Request) (format dump.Format, delimiter byte, err error) {
 	formats := map[string]dump.Format{"": dump.AnyFormat, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
 	name := r.Params.Get("format")
-	format, ok := formats[strings.ToLower(name)]
+	format, ok := formats[unicode15.ToLower(name)]
 	if !ok {
 		return format, 0, &web.InvalidError{What: "parameter format", Value: name, Want: "dump, lines or csv"}
 	}
@@ -277,7 +278,7 @@ func readFileFormat(r *web.Request) (format dump.Format, delimiter byte, err err
 // readCompression reads the parameter "compression". It returns fallback if the parameter is
 // absent.
 func readCompression(r *web.Request, fallback dump.Compression) (dump.Compression, error) {
-	switch name := r.Params.Get("compression"); strings.ToLower(name) {
+	switch name := r.Params.Get("compression"); unicode15.ToLower(name) {
 	case "":
 		return fallback, nil
 	case "none":

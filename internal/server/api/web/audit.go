@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/security/audit"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
@@ -46,7 +47,7 @@ func (r *Request) AuditEntry() audit.Entry {
 		target = append(target, "database="+database)
 	}
 	for _, p := range r.Params {
-		switch name := strings.ToLower(p.Name); {
+		switch name := unicode15.ToLower(p.Name); {
 		case p.Value == "":
 		case ContainsFold(targetParams, name), name == "id" && !isDatabaseRoute:
 			// "id" is recorded here only on routes without a database. On a database route it is

@@ -15,6 +15,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A request body may be compressed, as declared by its Content-Encoding header (RFC 9110, section
@@ -62,7 +63,7 @@ func inflate(in io.Reader) (io.Reader, error) {
 func parseEncodings(headers []string) (list []string, err error) {
 	for _, header := range headers {
 		for name := range strings.SplitSeq(header, ",") {
-			switch name = strings.ToLower(strings.TrimSpace(name)); {
+			switch name = unicode15.ToLower(strings.TrimSpace(name)); {
 			case name == "" || name == "identity":
 			case decompressors[name] == nil:
 				return nil, &UnsupportedError{

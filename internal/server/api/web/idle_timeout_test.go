@@ -53,6 +53,7 @@ func runWithIdleTimeout(t *testing.T, serve func(w io.Writer, body io.Reader) er
 		defer func() {
 			_ = clientConn.Close()
 			_ = server.Close()
+			synctest.Sleep(time.Second) // The server lingers before it closes a connection with an unread body.
 		}()
 		client(clientConn, served)
 	})

@@ -3,11 +3,9 @@ package web
 import (
 	"bytes"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"sync"
 	"time"
-
-	jsonv2 "github.com/go-json-experiment/json"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
@@ -33,7 +31,7 @@ var officialOptions = sync.OnceValue(func() jsonv2.Options {
 	numbers := jsonv2.MarshalFunc(func(n json.Number) ([]byte, error) { return json.Marshal(n) })
 	common := jsonv2.JoinMarshalers(times, numbers)
 	// Untyped values usually come from json.Unmarshal, which decodes integers as float64 too.
-	untyped := jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv2.WithMarshalers(common))
+	untyped := jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.WithMarshalers(common))
 	objects := jsonv2.MarshalFunc(func(m map[string]any) ([]byte, error) { return jsonv2.Marshal(m, untyped) })
 	arrays := jsonv2.MarshalFunc(func(list []any) ([]byte, error) { return jsonv2.Marshal(list, untyped) })
 	return jsonv2.JoinOptions(untyped, jsonv2.WithMarshalers(jsonv2.JoinMarshalers(common, floats, objects, arrays)))

@@ -12,6 +12,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // An encoder is the compressor of a content encoding.
@@ -113,7 +115,7 @@ func (r *Request) isLocalGoClient() bool {
 // header (RFC 9110, section 12.5.3), or "". zstd wins a tie, because it is faster.
 func preferredEncoding(header []string) string {
 	best, bestWeight := "", 0.0
-	for item := range strings.SplitSeq(strings.ToLower(strings.Join(header, ",")), ",") {
+	for item := range strings.SplitSeq(unicode15.ToLower(strings.Join(header, ",")), ",") {
 		name, parameter, _ := strings.Cut(item, ";")
 		name = strings.TrimSpace(name)
 		weight := 1.0

@@ -3,6 +3,8 @@ package web
 import (
 	"net/http"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 const databasePrefix = "/databases/"
@@ -66,7 +68,7 @@ func (r *Router) lookup(routes map[string]*Route, prefix, method, path string) (
 	if route, ok := routes[method+path]; ok {
 		return route, ""
 	}
-	path = strings.ToLower(path)
+	path = unicode15.ToLower(path)
 	route, ok := routes[method+path]
 	if !ok && method == http.MethodHead {
 		route, ok = routes[http.MethodGet+path]

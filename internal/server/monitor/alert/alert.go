@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
@@ -73,7 +74,7 @@ func ruleIndex(name Name) int {
 }
 
 // Anchor returns the fragment of the rule's section in docs/reference/alerts.md.
-func (r Rule) Anchor() string { return strings.ToLower(string(r.Name)) }
+func (r Rule) Anchor() string { return unicode15.ToLower(string(r.Name)) }
 
 // Alert is a raised alert or hint, in the form that the HTTP API returns.
 type Alert struct {

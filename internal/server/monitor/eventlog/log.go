@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
@@ -119,7 +120,7 @@ func (l *Log) Status() Status {
 // List returns the events that match q, and the status of the log at that moment. The newest event
 // comes first unless q.OldestFirst is set.
 func (l *Log) List(q Query) ([]Event, Status) {
-	q.Text = strings.ToLower(q.Text)
+	q.Text = unicode15.ToLower(q.Text)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	list := []Event{}
@@ -146,5 +147,5 @@ func (q *Query) matches(e *Event) bool {
 	return !e.At.Before(q.Since) && (len(q.Kinds) == 0 || slices.Contains(q.Kinds, e.Kind)) &&
 		(q.Severity == "" || q.Severity == e.Severity) &&
 		(q.Node == "" || strings.EqualFold(q.Node, e.Node)) && (q.Database == "" || strings.EqualFold(q.Database, e.Database)) &&
-		(q.Text == "" || strings.Contains(strings.ToLower(e.Text), q.Text))
+		(q.Text == "" || strings.Contains(unicode15.ToLower(e.Text), q.Text))
 }

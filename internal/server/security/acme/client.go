@@ -18,6 +18,7 @@ import (
 	protocol "github.com/mholt/acmez/v3/acme"
 
 	"github.com/rookerydb/rookery/internal/base/retry"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
@@ -53,7 +54,7 @@ func New(opts Options) (*Client, error) {
 	}
 	opts.Names = slices.Clone(opts.Names)
 	for i, name := range opts.Names {
-		if opts.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsNamePattern.MatchString(opts.Names[i]) {
+		if opts.Names[i] = unicode15.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsNamePattern.MatchString(opts.Names[i]) {
 			return nil, errcode.ACMEInvalidName.Errorf("cannot order a certificate for %q", name)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 type resolver struct {
@@ -70,13 +72,13 @@ func (p persistentRecord) accepts(text string) bool {
 	params := map[string]string{}
 	for param := range strings.SplitSeq(rest, ";") {
 		key, value, _ := strings.Cut(param, "=")
-		params[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
+		params[unicode15.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
 	}
 	if text, hasExpiry := params["persistuntil"]; hasExpiry {
 		if until, err := strconv.ParseInt(text, 10, 64); err != nil || until < p.now.Unix() {
 			return false
 		}
 	}
-	return slices.Contains(p.issuers, strings.ToLower(strings.TrimSuffix(strings.TrimSpace(issuer), "."))) &&
+	return slices.Contains(p.issuers, unicode15.ToLower(strings.TrimSuffix(strings.TrimSpace(issuer), "."))) &&
 		params["accounturi"] == p.account && (!p.wildcard || strings.EqualFold(params["policy"], "wildcard"))
 }

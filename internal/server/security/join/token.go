@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
@@ -39,7 +40,7 @@ func NewToken(authority *x509.Certificate) Token {
 // ParseToken parses the output of Text. The error is a *errcode.Error, and does not contain the
 // text.
 func ParseToken(text string) (t Token, err error) {
-	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), tokenPrefix)
+	rest, ok := strings.CutPrefix(unicode15.ToLower(strings.TrimSpace(text)), tokenPrefix)
 	raw, err := tokenEncoding.DecodeString(strings.Replace(rest, "-", "", 1))
 	if !ok || err != nil || len(raw) != authorityBytes+secretBytes+checksumBytes {
 		return t, errcode.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all",

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -146,7 +147,7 @@ func (g *generator) collection(id string) string {
 		return "Things"
 	}
 	prefix, _, _ := strings.Cut(id, "/")
-	return map[string]string{"users": "Users", "orders": "Orders", "notes": "Notes", "things": "Things"}[strings.ToLower(prefix)]
+	return map[string]string{"users": "Users", "orders": "Orders", "notes": "Notes", "things": "Things"}[unicode15.ToLower(prefix)]
 }
 
 func (g *generator) body(collection string) jsondoc.Doc {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -130,7 +131,7 @@ func (di *digester) addRevisions() {
 	counts := map[string]int{}
 	for d, err := range di.store.Revisions().Since(di.tx, 0) {
 		must(di.t, err)
-		id := strings.ToLower(d.ID)
+		id := unicode15.ToLower(d.ID)
 		if counts[id]++; !di.exact {
 			// Replace the collection with a fixed placeholder, because an export does not preserve
 			// it: a version that lost a conflict is stored under the winner's collection. The
@@ -150,7 +151,7 @@ func (di *digester) addRevisions() {
 func (di *digester) addConflicts() {
 	for versions, err := range di.store.DocumentsInConflict(di.tx, "") {
 		must(di.t, err)
-		id, hasLiveVersion := strings.ToLower(versions[0].ID), false
+		id, hasLiveVersion := unicode15.ToLower(versions[0].ID), false
 		var attachments []byte
 		for i := range versions {
 			v := &versions[i]

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
@@ -248,7 +249,7 @@ func (a *applier) restoreAnalyzersAndSorters(ctx context.Context) error {
 		}); err != nil {
 			return err
 		}
-		a.addNote("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key),
+		a.addNote("Server-wide %s that this cluster lacks now belong to the database: %s.", unicode15.ToLower(e.Key),
 			strings.Join(slices.Sorted(maps.Keys(needed)), ", "))
 	}
 	return nil

@@ -9,10 +9,10 @@ import (
 	"hash"
 	"io"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
@@ -122,7 +122,7 @@ func valueEntry(x *values.CompareExchange) entry {
 }
 
 func guardEntry(id string) entry {
-	return entry{Kind: guardKind, Key: strings.ToLower(id), Value: null}
+	return entry{Kind: guardKind, Key: unicode15.ToLower(id), Value: null}
 }
 
 // change is a values.Change as a capture stores it. A deleted value must have no Value property,
@@ -162,7 +162,7 @@ type entryID [16]byte
 func (e *entry) id() entryID {
 	key := e.Key
 	if e.Kind == valueKind {
-		key = strings.ToLower(key)
+		key = unicode15.ToLower(key)
 	}
 	sum := sha256.Sum256([]byte(string(e.Kind) + "/" + key))
 	return entryID(sum[:])

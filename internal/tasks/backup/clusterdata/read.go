@@ -10,8 +10,8 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
@@ -164,7 +164,7 @@ func decode[T any](e *entry) (value T, err error) {
 }
 
 // HasGuard reports whether the data lists an atomic guard for the document with the given ID.
-func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }
+func (d *Data) HasGuard(id string) bool { return d.get(guardKind, unicode15.ToLower(id)) != nil }
 
 // Digest returns a hash that is equal for equal data, whether it was read from one capture or
 // several. It ignores the entries of cluster-wide transactions, because a capture contains only the

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -79,6 +80,6 @@ func isEmpty(value []byte) bool { return slices.Contains([]string{"null", "{}", 
 
 // isPathSetting reports whether a setting specifies where the original's files are stored.
 func isPathSetting(setting string) bool {
-	setting = strings.ToLower(setting)
+	setting = unicode15.ToLower(setting)
 	return setting == "datadir" || setting == "runinmemory" || strings.HasSuffix(setting, "path")
 }

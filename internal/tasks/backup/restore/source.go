@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsonerror"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
@@ -49,7 +50,7 @@ type TaskSource struct {
 func (s *Source) Destination() (d objstore.Destination, file string, err error) {
 	var settings any
 	var folder *string
-	switch strings.ToLower(s.Type) {
+	switch unicode15.ToLower(s.Type) {
 	case "", "local":
 		if s.BackupLocation == "" {
 			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server, or Type and Settings for a remote target")

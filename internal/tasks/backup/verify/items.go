@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
@@ -211,11 +212,11 @@ func (it *item) hashEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, e
 // backup preserves.
 func hashDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	h := xxh3.New()
-	fmt.Fprintf(h, "%q %s %d ", strings.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
+	fmt.Fprintf(h, "%q %s %d ", unicode15.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
 	// Skip the collection of a revision. The revision that lost a conflict is stored under the
 	// winner's collection, but a restore stores it under the collection that its own body names.
 	if kind != bundle.Revisions {
-		fmt.Fprintf(h, "%q ", strings.ToLower(d.Collection))
+		fmt.Fprintf(h, "%q ", unicode15.ToLower(d.Collection))
 	}
 	if len(d.Data) > 0 {
 		_, _ = h.Write(d.Data.Text()) // writing to a hash cannot fail

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 const defaultIDProperty = "DocumentId"
@@ -27,7 +29,7 @@ func (idx index) path(rest string) string { return "/" + url.PathEscape(idx.name
 // newIndex returns the settings of the named index. It rejects the names that the server would
 // reject, because in a URL path some of them would address several indexes, or another endpoint.
 func (d *destination) newIndex(name string) (index, error) {
-	idx := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
+	idx := index{name: unicode15.ToLower(name), idProperty: defaultIDProperty}
 	if name == "" || len(idx.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
 		return idx, invalidf(`%q cannot be the name of an index: it has 1 to 255 bytes, none of \ / * ? " < > | , # : or a space, and does not start with - _ + or a dot`,
 			name)

@@ -6,7 +6,8 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // replacedDocument is a document whose entries must be deleted, except for the current ones, which
@@ -136,7 +137,7 @@ func (h hit) isSameEntry(other hit) bool { return h.Index == other.Index && h.ID
 // property, it derives the result from the entry's ID.
 func (h hit) documentID(idProperty string) string {
 	if id, ok := h.Source[idProperty].(string); ok {
-		return strings.ToLower(id)
+		return unicode15.ToLower(id)
 	}
 	return entryIDSuffix.ReplaceAllString(h.ID, "")
 }

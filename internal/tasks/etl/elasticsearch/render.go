@@ -6,9 +6,9 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -67,8 +67,8 @@ func (r rendered) getOrAdd(idx index) *indexOps {
 // that they overwrite no other version.
 func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 	// document IDs are case-insensitive, but a search in a keyword field is not
-	id, indexes := strings.ToLower(c.ID), d.indexes
-	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.options.Transform.Script == "" {
+	id, indexes := unicode15.ToLower(c.ID), d.indexes
+	if _, ok := indexes[unicode15.ToLower(c.Collection)]; !ok && d.options.Transform.Script == "" {
 		idx, err := d.newIndex(c.Collection)
 		if err != nil {
 			return err
@@ -79,7 +79,7 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 	replaces := func(idx index) bool { return c.Replaces && !c.Revision && !idx.insertOnly }
 	entryCounts := map[string]int{}
 	for _, row := range c.Rows {
-		idx, ok := indexes[strings.ToLower(row.Target)]
+		idx, ok := indexes[unicode15.ToLower(row.Target)]
 		if !ok {
 			return fmt.Errorf("index %q is not in ElasticIndexes: add it there, so that deletes reach it", row.Target)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/retry"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -28,7 +29,7 @@ type provider struct {
 }
 
 func newProvider(c connection.String, node connection.Node) (*provider, error) {
-	if node.RequireTLS && !strings.HasPrefix(strings.ToLower(c.EmbeddingsURL()), "https:") {
+	if node.RequireTLS && !strings.HasPrefix(unicode15.ToLower(c.EmbeddingsURL()), "https:") {
 		return nil, connection.Invalidf("%s is reached without TLS, and the database is encrypted: "+
 			"use https, or set AllowEtlOnNonEncryptedChannel", c.EmbeddingsURL())
 	}

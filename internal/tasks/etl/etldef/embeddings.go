@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsonerror"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
@@ -40,7 +41,7 @@ var identifierWord = regexp.MustCompile(`[a-z0-9]+`)
 
 // NewIdentifier derives the identifier of an embeddings task from its name.
 func NewIdentifier(name string) string {
-	return strings.Join(identifierWord.FindAllString(strings.ToLower(name), -1), "-")
+	return strings.Join(identifierWord.FindAllString(unicode15.ToLower(name), -1), "-")
 }
 
 // parseEmbeddings reads the properties of an embeddings task, and derives its only transform.

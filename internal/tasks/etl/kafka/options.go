@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
@@ -85,7 +86,7 @@ type parsedOptions map[string]string
 func parseOptions(given map[string]string) (parsedOptions, error) {
 	parsed := parsedOptions{}
 	for _, givenName := range slices.Sorted(maps.Keys(given)) {
-		name, value := strings.ToLower(givenName), given[givenName]
+		name, value := unicode15.ToLower(givenName), given[givenName]
 		if canonical, ok := aliases[name]; ok {
 			name = canonical
 		}

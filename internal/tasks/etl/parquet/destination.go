@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
@@ -52,7 +53,7 @@ func New(o load.Options) (load.Destination, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.tables[strings.ToLower(t.TableName)] = tableOpts
+		d.tables[unicode15.ToLower(t.TableName)] = tableOpts
 	}
 	return d, nil
 }
@@ -65,7 +66,7 @@ func isPlainHTTP(config objstore.Destination) bool {
 	case config.Azure != nil:
 		url = config.Azure.CustomServerURL
 	}
-	return strings.HasPrefix(strings.ToLower(url), "http://")
+	return strings.HasPrefix(unicode15.ToLower(url), "http://")
 }
 
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
@@ -39,7 +40,7 @@ func newTableOptions(t etldef.Table) (tableOptions, error) {
 	}
 	spellings := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(t.Columns)) {
-		key := strings.ToLower(name)
+		key := unicode15.ToLower(name)
 		if other := cmp.Or(options.reservedSpelling(name), spellings[key], name); other != name {
 			return options, objstore.Invalidf("table %s: %v", t.TableName, newCaseError(name, other))
 		}
@@ -157,11 +158,11 @@ func (d *destination) candidateTables(c *load.Change) []string {
 // newTable returns an empty table with the options of the named table. hasScriptColumns is false
 // for a table of deleted documents, which has only the ID and time columns.
 func (d *destination) newTable(name string, hasScriptColumns bool) *table {
-	t := &table{tableOptions: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
+	t := &table{tableOptions: d.tables[unicode15.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
 	for name, k := range t.declaredKinds {
 		if hasScriptColumns && !t.isReserved(name) {
-			t.columns[strings.ToLower(name)] = &column{name: name, kind: k, isDeclared: true}
+			t.columns[unicode15.ToLower(name)] = &column{name: name, kind: k, isDeclared: true}
 		}
 	}
 	return t
@@ -221,7 +222,7 @@ func (t *table) observeField(name string, r row, value jsondoc.Value) error {
 	case t.reservedSpelling(name) != "":
 		return newCaseError(name, t.reservedSpelling(name))
 	}
-	key := strings.ToLower(name)
+	key := unicode15.ToLower(name)
 	c := t.columns[key]
 	if c == nil {
 		c = &column{name: strings.Clone(name)}

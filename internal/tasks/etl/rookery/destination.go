@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
@@ -135,7 +136,7 @@ func (d *destination) serverVersion(ctx context.Context, node string) string {
 // checkNoLoop compares the source replica's ID with the ID of the replica on each destination node.
 func (d *destination) checkNoLoop(ctx context.Context) error {
 	if d.options.SourceID == "" || !d.ids.mayKeepIDs() ||
-		!strings.HasPrefix(strings.ToLower(d.options.Source), strings.ToLower("/databases/"+d.options.Connection.Database+"/")) {
+		!strings.HasPrefix(unicode15.ToLower(d.options.Source), unicode15.ToLower("/databases/"+d.options.Connection.Database+"/")) {
 		return nil
 	}
 	isSource := func(node string) bool {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
@@ -56,7 +57,7 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 		for _, n := range response.Nodes {
 			u, err := url.Parse(n.URL)
 			isUsable := err == nil && u.Host != "" &&
-				(u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
+				(u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(unicode15.ToLower(address), "https:"))
 			if isUsable && (n.ServerRole == "Member") == wantMembers && len(nodes) < nodesMax {
 				nodes = append(nodes, u.Scheme+"://"+u.Host+strings.TrimRight(u.EscapedPath(), "/"))
 			}

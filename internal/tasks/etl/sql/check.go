@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -87,7 +88,7 @@ func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
 func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	_, err := c.describeTable(ctx, t)
 	if missing, ok := errors.AsType[*missingError](err); ok {
-		c.report.Missing = append(c.report.Missing, strings.ToUpper(missing.message[:1])+missing.message[1:])
+		c.report.Missing = append(c.report.Missing, unicode15.ToUpper(missing.message[:1])+missing.message[1:])
 		return nil
 	}
 	if err != nil {

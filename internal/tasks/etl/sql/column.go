@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Column is a column of a table, as the server describes it.
@@ -83,7 +84,7 @@ func (c Column) appendNumber(dst, number []byte) ([]byte, error) {
 	if !bytes.ContainsAny(number, "eE") && (c.Kind == Decimal || bytes.IndexByte(number, '.') < 0) {
 		return append(dst, number...), nil
 	}
-	mantissa, power, hasExponent := strings.Cut(strings.ToLower(string(number)), "e")
+	mantissa, power, hasExponent := strings.Cut(unicode15.ToLower(string(number)), "e")
 	exponent, err := strconv.Atoi(power)
 	if hasExponent && (err != nil || exponent > exponentMax || exponent < -exponentMax) {
 		return nil, fmt.Errorf("column %q: %.40s is out of range", c.Name, number)

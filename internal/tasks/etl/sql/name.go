@@ -5,6 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -37,7 +38,7 @@ func (d *Dialect) fold(name string) string {
 		if r >= utf8.RuneSelf {
 			return r // PostgreSQL folds only ASCII letters in UTF-8.
 		}
-		return unicode.ToLower(r)
+		return unicode15.ToLowerRune(r)
 	}, name)
 }
 
@@ -46,7 +47,7 @@ func (d *Dialect) columnKey(column string) string {
 	if d.CaseSensitive {
 		return column
 	}
-	return strings.ToLower(column)
+	return unicode15.ToLower(column)
 }
 
 func isValidName(name string) bool {
@@ -132,7 +133,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		if err != nil {
 			return nil, err
 		}
-		unqualified := strings.ToLower(t.NameParts[len(t.NameParts)-1])
+		unqualified := unicode15.ToLower(t.NameParts[len(t.NameParts)-1])
 		if _, taken := c.byTarget[unqualified]; taken {
 			c.byTarget[unqualified] = nil
 		} else {
@@ -141,7 +142,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		c.declared = append(c.declared, t)
 	}
 	for _, t := range c.declared {
-		c.byTarget[strings.ToLower(t.DeclaredName)] = t
+		c.byTarget[unicode15.ToLower(t.DeclaredName)] = t
 	}
 	targets, usesAllTables := o.Targets, o.AnyTarget
 	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
@@ -167,7 +168,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 
 // find returns the table that a script's target name refers to.
 func (c *catalog) find(target string) (*Table, error) {
-	t, known := c.byTarget[strings.ToLower(target)]
+	t, known := c.byTarget[unicode15.ToLower(target)]
 	switch {
 	case t != nil:
 		return t, nil

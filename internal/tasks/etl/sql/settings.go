@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -225,7 +226,7 @@ func unknownKeyError(pairs []connection.Pair, i int, keysByName map[string]Key) 
 
 // IsFalse reports whether value is empty or a spelling of false.
 func IsFalse(value string) bool {
-	return slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(value))
+	return slices.Contains([]string{"", "false", "no", "0"}, unicode15.ToLower(value))
 }
 
 // ParseChoice looks up the value of key in the choices map. It ignores case, whitespace, "-" and
@@ -305,7 +306,7 @@ func ParseAddress(text, port string) (Address, error) {
 	}
 	host = strings.Trim(host, "[]")
 	if _, err := netip.ParseAddr(host); err != nil &&
-		(host == "" || strings.Trim(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "") {
+		(host == "" || strings.Trim(unicode15.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "") {
 		return Address{}, connection.Invalidf("Host must be a host name or an IP address: sockets and pipes of the node are not supported")
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(port), 10, 16)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // timeSpan matches a TimeSpan or a TimeOnly of .NET. Its groups are the sign, the days, the hours,
@@ -38,7 +39,7 @@ func normalizeDate(text string) string {
 	if match == nil {
 		return text
 	}
-	zone := strings.ToUpper(match[4])
+	zone := unicode15.ToUpper(match[4])
 	if len(zone) > 1 || match[5] != "" {
 		zone += ":" + cmp.Or(match[5], "00")
 	}

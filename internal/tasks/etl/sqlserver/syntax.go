@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
@@ -59,7 +60,7 @@ func parseHosts(s *sql.Settings) error {
 // string's Port key, applies if text has no port. The instance name is used only if neither gives a
 // port.
 func parseDataSource(text, portSetting string) (sql.Address, error) {
-	switch protocol, rest, _ := strings.Cut(text, ":"); strings.ToLower(protocol) {
+	switch protocol, rest, _ := strings.Cut(text, ":"); unicode15.ToLower(protocol) {
 	case "tcp":
 		text = rest
 	case "np", "lpc", "admin":
@@ -95,7 +96,7 @@ func parseTLS(s *sql.Settings, o *load.Options) (err error) {
 		return err
 	}
 	trustsAnyCertificate, err := sql.ParseChoice(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
-	s.Values[encrypt], s.ServerName = strings.ToLower(s.Values[encrypt]), s.Values[serverName]
+	s.Values[encrypt], s.ServerName = unicode15.ToLower(s.Values[encrypt]), s.Values[serverName]
 	switch {
 	case s.TLS < sql.Require && o.RequireTLS:
 		return sql.ErrNeedsTLS

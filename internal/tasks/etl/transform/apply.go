@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -131,7 +132,7 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 		row.Collection = append(slices.Clip(t.transform.Collections), docrow.EmptyCollection)[0]
 	}
 	if row.ID == "" {
-		row.ID = strings.ToLower(strings.TrimPrefix(row.Collection, "@")) + "/test"
+		row.ID = unicode15.ToLower(strings.TrimPrefix(row.Collection, "@")) + "/test"
 	}
 	if !t.ReadsCollection(row.Collection) {
 		return Result{Change: load.Change{ID: row.ID, Collection: row.Collection}, Skip: true}, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/javascript"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -41,7 +42,7 @@ type behavior struct {
 func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 	for _, function := range info.functions {
 		m := behaviorNamePattern.FindStringSubmatch(function.Text)
-		if lower := strings.ToLower(function.Text); m == nil && info.useCounts[function.Text] == 1 &&
+		if lower := unicode15.ToLower(function.Text); m == nil && info.useCounts[function.Text] == 1 &&
 			(strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
 			return t.errorAt(function, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
 				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", function.Text)

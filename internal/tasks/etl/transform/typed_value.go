@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/javascript"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -41,7 +42,7 @@ func splitTypeNames(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("|, ", r) })
 }
 
-func isBinaryType(name string) bool { return slices.Contains(binaryTypes, strings.ToLower(name)) }
+func isBinaryType(name string) bool { return slices.Contains(binaryTypes, unicode15.ToLower(name)) }
 
 // findTypeNames returns the type names in the string literals of a script, as they are spelled
 // there. It returns none if the script cannot build a typed value.
@@ -54,7 +55,7 @@ func findTypeNames(source string) (names []string) {
 			continue
 		}
 		for _, name := range splitTypeNames(strings.Trim(token.Text, "'\"`${}")) {
-			if isBinaryType(name) || slices.Contains(otherTypes, strings.ToLower(name)) {
+			if isBinaryType(name) || slices.Contains(otherTypes, unicode15.ToLower(name)) {
 				names = append(names, name)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/transport"
 )
@@ -72,7 +73,7 @@ func advice(action string, respErr minio.ErrorResponse) string {
 	case "InvalidObjectState":
 		return "The file is in an archive storage class: restore it in the bucket first"
 	}
-	message := strings.ToLower(respErr.Message)
+	message := unicode15.ToLower(respErr.Message)
 	switch {
 	case action == "write" && strings.Contains(strings.ReplaceAll(message, " ", ""), "objectlock"):
 		return "Enable Object Lock on the bucket, or remove ObjectLockFor from the task"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
@@ -32,7 +33,7 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {
-		options.Mode = minio.RetentionMode(strings.ToUpper(cmp.Or(b.session.Destination.S3.ObjectLockMode, "Compliance")))
+		options.Mode = minio.RetentionMode(unicode15.ToUpper(cmp.Or(b.session.Destination.S3.ObjectLockMode, "Compliance")))
 		options.RetainUntilDate = keepUntil.Add(time.Second - 1).Truncate(time.Second)
 	}
 	switch parts := c.Parts(b.session.PartBytes); {

@@ -14,6 +14,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
@@ -199,7 +200,7 @@ func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr err
 		return f, ErrInjected
 	case Refuse:
 		return f, &objstore.RefusedError{
-			Location: m.location, Action: strings.ToLower(string(v)), Name: name, Reason: "injected fault: access denied",
+			Location: m.location, Action: unicode15.ToLower(string(v)), Name: name, Reason: "injected fault: access denied",
 		}
 	case Hang:
 		<-ctx.Done()

@@ -3,6 +3,8 @@ package repldef
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Mode is a bit set of the directions in which changes flow between a hub and a sink.
@@ -18,7 +20,7 @@ const (
 // error is of kind fault.Invalid.
 func ParseMode(text string) (m Mode, err error) {
 	for part := range strings.SplitSeq(text, ",") {
-		switch strings.ToLower(strings.TrimSpace(part)) {
+		switch unicode15.ToLower(strings.TrimSpace(part)) {
 		case "hubtosink":
 			m |= HubToSink
 		case "sinktohub":

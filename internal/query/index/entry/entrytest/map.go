@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -18,7 +19,7 @@ func RunMap(t testing.TB, m entry.Map, c Case) string {
 	}
 	var b strings.Builder
 	for _, item := range c.Items {
-		rows, err := m.Map(t.Context(), entry.Item{ID: item[0], Value: mapCtx.Documents[strings.ToLower(item[0])].Root()}, mapCtx)
+		rows, err := m.Map(t.Context(), entry.Item{ID: item[0], Value: mapCtx.Documents[unicode15.ToLower(item[0])].Root()}, mapCtx)
 		if err != nil {
 			fmt.Fprintf(&b, "%s: error: %v\n", item[0], err)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -25,7 +26,7 @@ func (c *MapContext) Add(t testing.TB, id, text string) {
 	if c.Documents == nil {
 		c.Documents = map[string]jsondoc.Doc{}
 	}
-	c.Documents[strings.ToLower(id)] = Parse(t, text)
+	c.Documents[unicode15.ToLower(id)] = Parse(t, text)
 }
 
 // Parse parses text as a document.
@@ -46,7 +47,7 @@ func (c *MapContext) Load(id, collection string) (entry.Item, bool, error) {
 
 // Peek returns a document if it is in the collection or has no collection.
 func (c *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
-	d, ok := c.Documents[strings.ToLower(id)]
+	d, ok := c.Documents[unicode15.ToLower(id)]
 	actual, hasCollection := d.Root().Path("@metadata.@collection")
 	if !ok || hasCollection && collection != "" && !strings.EqualFold(actual.Str(), collection) {
 		return entry.Item{}, false, nil
@@ -57,19 +58,19 @@ func (c *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
 // CompareExchange returns the document cmpxchg/<key>.
 func (c *MapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	c.Loads = append(c.Loads, "cmpxchg/"+key)
-	d, ok := c.Documents[strings.ToLower("cmpxchg/"+key)]
+	d, ok := c.Documents[unicode15.ToLower("cmpxchg/"+key)]
 	return d.Root(), ok, nil
 }
 
 // Metadata returns the @metadata property of a document.
 func (c *MapContext) Metadata(id string) (jsondoc.Value, error) {
-	v, _ := c.Documents[strings.ToLower(id)].Root().Field("@metadata")
+	v, _ := c.Documents[unicode15.ToLower(id)].Root().Field("@metadata")
 	return v, nil
 }
 
 // Attachment returns the string stored as attachment/<id>/<name>.
 func (c *MapContext) Attachment(id, name string) ([]byte, bool, error) {
-	d, ok := c.Documents[strings.ToLower("attachment/"+id+"/"+name)]
+	d, ok := c.Documents[unicode15.ToLower("attachment/"+id+"/"+name)]
 	return []byte(d.Root().Str()), ok, nil
 }
 

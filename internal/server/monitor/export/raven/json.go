@@ -3,6 +3,7 @@ package raven
 import (
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
@@ -43,10 +44,10 @@ func (v *View) results(names []string, describe func(database object) Properties
 	}
 	selected := map[string]bool{}
 	for _, name := range names {
-		selected[strings.ToLower(name)] = true
+		selected[unicode15.ToLower(name)] = true
 	}
 	for _, o := range v.openDatabases() {
-		if len(names) == 0 || selected[strings.ToLower(o.database)] {
+		if len(names) == 0 || selected[unicode15.ToLower(o.database)] {
 			r.Results = append(r.Results, describe(o))
 		}
 	}

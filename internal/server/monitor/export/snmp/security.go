@@ -3,12 +3,12 @@ package snmp
 import (
 	"crypto/subtle"
 	"encoding/binary"
-	"strings"
 	"time"
 
 	"github.com/gosnmp/gosnmp"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // Access specifies which requests an agent accepts.
@@ -41,8 +41,8 @@ const (
 
 // Validate returns an error if the credentials of an enabled version are unusable.
 func (c *Access) Validate() error {
-	_, knownAuth := authProtocols[strings.ToUpper(c.AuthProtocol)]
-	privacy, knownPrivacy := privacyProtocols[strings.ToUpper(c.PrivacyProtocol)]
+	_, knownAuth := authProtocols[unicode15.ToUpper(c.AuthProtocol)]
+	privacy, knownPrivacy := privacyProtocols[unicode15.ToUpper(c.PrivacyProtocol)]
 	switch {
 	case c.V2c && (c.Community == "" || len(c.Community) > communityBytesMax):
 		return fault.Errorf(fault.Invalid, "the community must have 1 to %d bytes", communityBytesMax)
@@ -70,9 +70,9 @@ func (c *Access) userParameters(engineID []byte) (*gosnmp.UsmSecurityParameters,
 	user := &gosnmp.UsmSecurityParameters{
 		AuthoritativeEngineID:    string(engineID),
 		UserName:                 c.User,
-		AuthenticationProtocol:   authProtocols[strings.ToUpper(c.AuthProtocol)],
+		AuthenticationProtocol:   authProtocols[unicode15.ToUpper(c.AuthProtocol)],
 		AuthenticationPassphrase: c.AuthPassword,
-		PrivacyProtocol:          privacyProtocols[strings.ToUpper(c.PrivacyProtocol)],
+		PrivacyProtocol:          privacyProtocols[unicode15.ToUpper(c.PrivacyProtocol)],
 		PrivacyPassphrase:        c.PrivacyPassword,
 	}
 	return user, user.InitSecurityKeys()

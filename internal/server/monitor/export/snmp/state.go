@@ -9,9 +9,9 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
@@ -46,7 +46,7 @@ type Entry struct {
 
 // Find returns the entry of a name, ignoring case, and reports whether there is one.
 func (n Numbering) Find(name string) (Entry, bool) {
-	entry, ok := n.Names[strings.ToLower(name)]
+	entry, ok := n.Names[unicode15.ToLower(name)]
 	return entry, ok
 }
 
@@ -107,7 +107,7 @@ func (s *State) WithNames(indexes map[string][]string) *State {
 	for database, names := range indexes {
 		entry, _ := next.Databases.Find(database)
 		if numbering := entry.Indexes.withNames(names); numbering.Last != entry.Indexes.Last {
-			next.Databases.Names[strings.ToLower(database)] = Entry{Number: entry.Number, Indexes: numbering}
+			next.Databases.Names[unicode15.ToLower(database)] = Entry{Number: entry.Number, Indexes: numbering}
 			changed = true
 		}
 	}
@@ -137,7 +137,7 @@ func (n Numbering) withNames(names []string) Numbering {
 			next.Last++
 			entry.Number = next.Last
 		}
-		next.Names[strings.ToLower(name)] = entry
+		next.Names[unicode15.ToLower(name)] = entry
 	}
 	if retired <= retiredNamesMax {
 		maps.Copy(next.Names, n.Names)

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -103,7 +103,7 @@ func (r Record) Latest(transform string) map[string]Delivery {
 	latest := map[string]Delivery{}
 	for _, d := range r.Deliveries {
 		if d.Transform == transform {
-			latest[strings.ToLower(d.ID)] = d
+			latest[unicode15.ToLower(d.ID)] = d
 		}
 	}
 	maps.DeleteFunc(latest, func(_ string, d Delivery) bool { return d.Deleted })
@@ -243,7 +243,7 @@ func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, f
 	}
 	seen := map[string]bool{}
 	for _, c := range b.Changes {
-		if id := strings.ToLower(c.ID); !c.Revision && len(c.Counters)+len(c.Series) == 0 {
+		if id := unicode15.ToLower(c.ID); !c.Revision && len(c.Counters)+len(c.Series) == 0 {
 			if seen[id] {
 				s.violations = append(s.violations, c.ID+" occurs twice in a batch")
 			}
