@@ -91,7 +91,7 @@ linters:
     exhaustive:
       default-signifies-exhaustive: true
       # The parser tests for a few kinds of tokens, and treats all others alike.
-      ignore-enum-types: internal/query/rql\.(tokenKind|clauseKind|signature)$
+      ignore-types: internal/query/rql\.(tokenKind|clauseKind|signature)$
 
     thelper: # require t.Helper(), but accept any parameter name
       test: { first: true, name: false, begin: true }
@@ -119,7 +119,7 @@ linters:
       enable: [nilness, unusedwrite]
 
     modernize: # except for rewrites that hurt readability without a measurable gain
-      disable: [fmtappendf, slicesbackward, stringsbuilder]
+      disable: [slicesbackward, stringsbuilder]
 
     misspell:
       ignore-rules: [alse] # the rest of "false" in a parser

@@ -154,9 +154,10 @@ func (a Attachments) Get(ctx context.Context, name string, options ...Attachment
 	return &Attachment{
 		ReadCloser:   resp.stream,
 		ChangeVector: strings.Trim(resp.header.Get("ETag"), `"`),
-		AttachmentDetails: AttachmentDetails{
-			Name: name, ContentType: resp.header.Get("Content-Type"), Hash: resp.header.Get("Attachment-Hash"), Size: size,
-		},
+		Name:         name,
+		ContentType:  resp.header.Get("Content-Type"),
+		Hash:         resp.header.Get("Attachment-Hash"),
+		Size:         size,
 	}, true, nil
 }
 

@@ -37,12 +37,13 @@ func (s *Subscription) body() definitionBody {
 	if w := s.Webhook; w != nil {
 		hook = &webhookBody{w.URL, w.SecretName, w.PreviousSecretName, w.MaxDocs, wiretime.Span(w.Timeout)}
 	}
-	return definitionBody{Name: s.Name, ChangeVector: s.From, optionsBody: optionsBody{
+	return definitionBody{
+		Name: s.Name, ChangeVector: s.From,
 		Query: s.Query, MentorNode: s.MentorNode, PinToMentorNode: s.Pinned, Disabled: s.Disabled, Deletes: s.Deletes,
 		Delayed: s.Delayed, OrderBy: s.OrderBy,
 		Retries: s.Retries, VisibilityTimeout: wiretime.Span(s.VisibilityTimeout), RetryAfter: wiretime.Span(s.RetryAfter),
 		RetryAfterMax: wiretime.Span(s.RetryAfterMax), Webhook: hook,
-	}}
+	}
 }
 
 type stateBody struct {

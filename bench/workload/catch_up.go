@@ -37,7 +37,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	collected := results{subject: subject}
 	for round := range c.Rounds {
 		cluster := &httpCluster{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocumentGenerator(orderBytes).appendTo}
-		r := &catchUpRound{config: c, cluster: cluster, steadyClients: steadyClients{orderCount: c.bulkCount() / 40}}
+		r := &catchUpRound{config: c, cluster: cluster, orderCount: c.bulkCount() / 40}
 		if err = cluster.start(); err == nil {
 			err = r.run(&collected)
 		}

@@ -35,7 +35,7 @@ func (s *site) serveList(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	data := listPage{page: page{Title: listTitle(f), Search: f.Search}}
+	data := listPage{Title: listTitle(f), Search: f.Search}
 	// One extra post shows whether there is a next page.
 	data.Posts, err = s.repo.listPosts(r.Context(), f, (number-1)*postsPerPage, postsPerPage+1)
 	if err != nil {
@@ -132,7 +132,7 @@ func (s *site) loadPostPage(r *http.Request) (*postPage, error) {
 	if post == nil {
 		return nil, errNotFound
 	}
-	data := &postPage{page: page{Title: post.Title}, Post: post}
+	data := &postPage{Title: post.Title, Post: post}
 	if data.Comments, err = s.repo.listComments(r.Context(), id); err != nil {
 		return nil, err
 	}

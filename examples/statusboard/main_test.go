@@ -73,7 +73,7 @@ func newReport(group string, metrics, run int) report.Report {
 	var r report.Report
 	for i := range metrics {
 		r.Samples = append(r.Samples, report.Sample{
-			Metric: report.Metric{Group: group, Name: fmt.Sprintf("example.com/shop/package%d", i), Unit: "s"},
+			Group: group, Name: fmt.Sprintf("example.com/shop/package%d", i), Unit: "s",
 			Commit: fmt.Sprintf("%040x", run),
 			Time:   time.Unix(1e9+int64(run), 0),
 			Value:  float64(i+run) / 7,

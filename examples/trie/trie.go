@@ -38,7 +38,7 @@ type Trie struct {
 func New() *Trie {
 	buf := appendNode(make([]byte, linkBytes), node{})
 	rootLink.setTarget(buf, linkBytes)
-	return &Trie{View: View{buf: buf}, limitBytes: liveBytesMax}
+	return &Trie{buf: buf, limitBytes: liveBytesMax}
 }
 
 // Snapshot returns a copy of the trie that later modifications do not affect.

@@ -29,17 +29,18 @@ var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
 // fullSubscription, and the three similar variables below, are parts of exampleCommands. Their
 // fields are nonzero, so that a round trip reveals any lost field.
-var fullSubscription = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
+var fullSubscription = state.Subscription{
+	ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1",
 	Deletes: true, OrderBy: "Key", VisibilityTimeout: time.Second, Retries: 3, RetryAfter: time.Minute, RetryAfterMax: time.Hour, Delayed: true,
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
-}}
+}
 
 var fullBackup = state.Backup{
 	ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
 }
 
 var fullConnectionString = state.ConnectionString{
-	ConnectionName: state.ConnectionName{Type: "Sql", Name: "dw"}, Etag: 8, ByOperator: true, ServerWide: true,
+	Type: "Sql", Name: "dw", Etag: 8, ByOperator: true, ServerWide: true,
 	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
 }
 

@@ -45,10 +45,16 @@ func TestBatch_StoresAttachmentsAsSingleCommandsDo(t *testing.T) {
 			t.Error("an attachment without a name was stored")
 		}
 		err := db.View(func(tx *storage.ReadTx) error {
-			for d := range db.Store().Since(tx, 0, 0) {
+			for d, err := range db.Store().Since(tx, 0, 0) {
+				if err != nil {
+					return err
+				}
 				versions = append(versions, fmt.Sprintf("%s %v %s", d.ID, d.Flags, d.Extensions))
 			}
-			for d := range db.Store().Revisions().Since(tx, 0) {
+			for d, err := range db.Store().Revisions().Since(tx, 0) {
+				if err != nil {
+					return err
+				}
 				versions = append(versions, fmt.Sprintf("%d %v %s", d.Etag, d.Flags, d.Extensions))
 			}
 			for err := range db.Store().Check(tx) {

@@ -60,7 +60,7 @@ func (db *DB) beginLease(description string, duration time.Duration) (Lease, err
 	if err != nil {
 		return Lease{}, err
 	}
-	l := &lease{description: description, started: now, tx: tx, Lease: Lease{Token: rand.Text(), Expires: now.Add(duration)}}
+	l := &lease{description: description, started: now, tx: tx, Token: rand.Text(), Expires: now.Add(duration)}
 	if l.State, err = db.readState(tx); err == nil {
 		err = db.leases.add(db.name, l, now)
 	}

@@ -52,7 +52,7 @@ type Upload struct {
 
 // Begin starts another upload.
 func (u *Uploads) Begin() *Upload {
-	return &Upload{uploadState: uploadState{uploads: u, hash: sha256.New()}}
+	return &Upload{uploads: u, hash: sha256.New()}
 }
 
 // Write appends p to the content. The errors are the same as for Do.

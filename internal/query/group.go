@@ -91,7 +91,7 @@ func (g *groupScope) addKey(k rql.GroupKey, s *rql.Select) {
 		if pl.isWholeDocument(&f) {
 			pl.reject(path.Pos, path.Text()+" is the whole document", "name one of its fields: "+path.Text()+".Name")
 		}
-		key = groupKey{GroupKey: index.GroupKey{Path: indexPath(path, &f), Array: k.Array}, label: writtenName(path, &f), source: f}
+		key = groupKey{Path: indexPath(path, &f), Array: k.Array, label: writtenName(path, &f), source: f}
 		if key.name = key.Name(); f.Path.HasPosition() {
 			key.computed, key.name = v, key.label
 		}
@@ -185,7 +185,7 @@ func (pl *planner) aggregateColumnName(kind index.FieldKind, c *rql.Call) string
 
 // ensureAggregate returns the field of a reduce result for an aggregate. argument is nil for a count.
 func (g *groupScope) ensureAggregate(kind index.FieldKind, argument *rql.Path) binding.Field {
-	a := aggregate{RequiredField: index.RequiredField{Kind: kind}}
+	a := aggregate{Kind: kind}
 	if argument != nil {
 		clause := binding.Filter
 		if len(g.keys) == 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -543,7 +544,7 @@ func TestMatchBatch_PassThroughDoesNotAllocate(t *testing.T) {
 // FuzzMatcher checks that a query is either rejected as a user error, or produces valid items for
 // every document without an error.
 func FuzzMatcher(f *testing.F) {
-	for i, c := range append(conditionCases[:len(conditionCases):len(conditionCases)], rejectionCases...) {
+	for i, c := range append(slices.Clip(conditionCases), rejectionCases...) {
 		if !testing.Short() || i%8 == 0 {
 			f.Add(strings.ReplaceAll(c[0], "‸", ""))
 		}

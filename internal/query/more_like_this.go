@@ -183,7 +183,7 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	}
 	anyTerm := inverted.Or{Terms: make([]inverted.Query, len(terms))}
 	for i, term := range terms {
-		anyTerm.Terms[i] = inverted.SharedTerm{Equal: inverted.Equal{Field: term.field, Value: stringValue(term.Text)}}
+		anyTerm.Terms[i] = inverted.SharedTerm{Field: term.field, Value: stringValue(term.Text)}
 		if m.boost > 0 {
 			anyTerm.Terms[i] = inverted.Boost{Term: anyTerm.Terms[i], Factor: m.boost * term.weight / terms[0].weight}
 		}

@@ -84,7 +84,7 @@ func (s *compiledSorter) compile(prefix, code, suffix string, kind script.Kind) 
 		return &NoScriptEngineError{}
 	}
 	s.text.add(prefix)
-	s.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
+	s.text.addScript(&rql.Script{Line: 1, Col: 1, Text: code}, false)
 	s.text.add(suffix)
 	if s.program, err = s.engine.Compile(s.text.text.String(), kind); err != nil {
 		return &SorterCodeError{s.name, s.text.relocateError(err)}

@@ -113,7 +113,7 @@ func desiredStateOf(d *state.Database) desiredState {
 
 func newLocalReplica(record *state.Database, prev *localReplica) *localReplica {
 	r := &localReplica{
-		Replica: replica.Replica{Record: record},
+		Record:  record,
 		prev:    prev,
 		isRetry: prev != nil && prev.isRetryable() && desiredStateOf(prev.Record) == desiredStateOf(record),
 		settled: make(chan struct{}),

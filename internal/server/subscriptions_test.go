@@ -25,7 +25,7 @@ import (
 // newSubscriptionChange returns a Change that defines a subscription to all documents of a
 // collection. A test may set Change.Mentor to choose the node that owns the subscription.
 func newSubscriptionChange(name, collection string) subscriptions.Change {
-	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
+	return subscriptions.Change{Name: name, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
 		return def, nil
 	}}

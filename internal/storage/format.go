@@ -132,17 +132,15 @@ func decodeHeader(b []byte) (header, error) {
 		version:  version,
 		env:      journal.EnvID(b[envOff : envOff+16]),
 		sequence: binary.LittleEndian.Uint64(b[sequenceOff:]),
-		commitState: commitState{
-			tx:       TxID(binary.LittleEndian.Uint64(b[txOff:])),
-			nextPage: page.No(binary.LittleEndian.Uint64(b[nextPageOff:])),
-			end: journal.Position{
-				Journal: binary.LittleEndian.Uint64(b[journalOff:]),
-				Off:     int64(binary.LittleEndian.Uint64(b[offsetOff:])),
-			},
-			hash:    binary.LittleEndian.Uint64(b[hashOff:]),
-			catalog: catalog,
-			time:    int64(binary.LittleEndian.Uint64(b[timeOff:])),
+		tx:       TxID(binary.LittleEndian.Uint64(b[txOff:])),
+		nextPage: page.No(binary.LittleEndian.Uint64(b[nextPageOff:])),
+		end: journal.Position{
+			Journal: binary.LittleEndian.Uint64(b[journalOff:]),
+			Off:     int64(binary.LittleEndian.Uint64(b[offsetOff:])),
 		},
+		hash:      binary.LittleEndian.Uint64(b[hashOff:]),
+		catalog:   catalog,
+		time:      int64(binary.LittleEndian.Uint64(b[timeOff:])),
 		algorithm: crypt.Algorithm(b[algorithmOff]),
 		mac:       [crypt.TagBytes]byte(b[headerMACOff:checksumOff]),
 	}

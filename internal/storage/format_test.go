@@ -18,11 +18,9 @@ import (
 // sampleHeader is a header whose stored fields have distinct, nonzero values, except for the time.
 var sampleHeader = header{
 	version: FormatVersion, env: journal.EnvID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, sequence: 0x1112131415161718,
-	commitState: commitState{
-		tx: 0x2122232425262728, nextPage: 0x3132333435363738, hash: 0x4142434445464748,
-		end:     journal.Position{Journal: 0x5152535455565758, Off: 0x6162636465666768},
-		catalog: btree.State{Root: 0x7172737475767778, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
-	},
+	tx: 0x2122232425262728, nextPage: 0x3132333435363738, hash: 0x4142434445464748,
+	end:       journal.Position{Journal: 0x5152535455565758, Off: 0x6162636465666768},
+	catalog:   btree.State{Root: 0x7172737475767778, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
 	algorithm: crypt.AESGCM, mac: [16]byte{17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32},
 }
 

@@ -63,7 +63,7 @@ func (s *commitState) start() journal.Start {
 }
 
 func logRecord(h journal.Header, b []byte) LogRecord {
-	return LogRecord{LogPoint: LogPoint{Tx: TxID(h.Tx), Hash: h.Hash, Time: nanosToTime(commitTime(h.State))}, Prev: h.Prev, Bytes: b}
+	return LogRecord{Tx: TxID(h.Tx), Hash: h.Hash, Time: nanosToTime(commitTime(h.State)), Prev: h.Prev, Bytes: b}
 }
 
 // asRecordError converts a journal error about a record from a backup to this package's types.

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -60,7 +61,7 @@ func pageVersion(p []byte) uint32 { return uint32(page.Tx(p)%0xffff) + 1 }
 
 // grow returns states for at least the given number of pages.
 func (s pageStates) grow(pages int64) pageStates {
-	s = s[:len(s):len(s)]
+	s = slices.Clip(s)
 	for int64(len(s))*stateBlockPages < pages {
 		s = append(s, new(stateBlock))
 	}

@@ -78,9 +78,9 @@ func (w *writer) begin(e *Env) {
 // newSnapshot returns the transaction's state, without a position in the log.
 func (w *writer) newSnapshot() *snapshot {
 	return &snapshot{
-		commitState: commitState{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
-		number:      w.base.number + 1,
-		table:       w.table, tableBytes: w.tableBytes, file: w.base.file,
+		tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State(),
+		number: w.base.number + 1,
+		table:  w.table, tableBytes: w.tableBytes, file: w.base.file,
 	}
 }
 

@@ -145,8 +145,10 @@ func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	}
 	s.backUp(true)
 
-	request := backups.DocumentsRequest{IDs: []string{"word"}, Preview: true}
-	request.BackupLocation = s.folder
+	request := backups.DocumentsRequest{
+		IDs: []string{"word"}, Preview: true,
+		BackupLocation: s.folder,
+	}
 	must(t, b.Server.Backups().PreviewDocuments(t.Context(), request, func(_, _ *database.DB, _ backups.DocumentsPoint) error {
 		s.backUp(true)
 		wantBackups("while B reads the first backup", 2)

@@ -79,7 +79,7 @@ type checker struct {
 
 // newDifference starts a difference that is seen after a number of steps.
 func (c *checker) newDifference(kind comparison, steps int, place string) difference {
-	d := difference{symptom: symptom{configuration: c.configuration, comparison: kind}, script: c.script, place: place}
+	d := difference{configuration: c.configuration, comparison: kind, script: c.script, place: place}
 	d.script.steps = d.script.steps[:steps]
 	return d
 }

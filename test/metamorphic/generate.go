@@ -24,7 +24,7 @@ type generator struct {
 }
 
 func newGenerator(seed, stream uint64) *generator {
-	g := &generator{script: script{seed: seed}, rand: rand.New(rand.NewPCG(seed, stream))}
+	g := &generator{seed: seed, rand: rand.New(rand.NewPCG(seed, stream))}
 	g.ids = documentIDs[:pick(g.rand, 1, 1, 2, 2, 3, 4)]
 	share := pick(g.rand, 0.2, 0.4, 0.8)
 	for _, name := range slices.Sorted(maps.Keys(operations)) {

@@ -60,11 +60,12 @@ func (g *generator) addConflict() action {
 }
 
 func (remote remoteWrite) action() action {
-	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
-		ID: remote.id, Collection: collectionForID(remote.id),
+	v := docstore.Version{
+		Deleted: remote.text == "",
+		ID:      remote.id, Collection: collectionForID(remote.id),
 		ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
 		LastModified: time.Unix(1_600_000_000+int64(remote.number), 0),
-	}}
+	}
 	if !v.Deleted {
 		v.Data = putCommand(remote.id, remote.text, docstore.Any()).In.Data
 	}

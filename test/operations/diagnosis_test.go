@@ -79,7 +79,7 @@ func TestDoctor_ExaminesNodeWhoseDiskHangs(t *testing.T) {
 		return matchCommand(t, "^critical DiskHangs node="+nodes.Tag(leader), "doctor", c.PublicURLs()[leader])
 	})
 	heal()
-	<-done
+	<-done //nolint:errcheck // The fault may make the request fail.
 }
 
 func TestNodeTop_ShowsRunningWork(t *testing.T) {
@@ -113,5 +113,5 @@ func TestNodeTop_ShowsRunningWork(t *testing.T) {
 		})
 	}
 	c.Kill(0)
-	<-done
+	<-done //nolint:errcheck // The fault may make the request fail.
 }

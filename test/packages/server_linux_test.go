@@ -108,7 +108,7 @@ func (u apiUser) exercise(t *testing.T, record string) {
 	folder := client.Backup{Folder: "nightly"}
 	wait(store.Backups().Create(ctx, folder))
 	_, err = store.Backups().Schedule(ctx, client.BackupSchedule{
-		Backup: client.Backup{Folder: "yearly"}, Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo",
+		Folder: "yearly", Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo",
 	})
 	must(t, err)
 	wait(store.Compact(ctx, "Shop"))

@@ -90,7 +90,7 @@ func (sim *simulation) createETLTask() {
 	defer cancel()
 	proc := sim.nodes[0].current()
 	connectionString := connection.String{
-		Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}},
+		Name: etlTask, Type: connection.Raven, Database: "copy", URLs: []string{"https://copy.invalid"},
 	}
 	_, err := proc.Ongoing().PutConnectionString(ctx, "", dbName, connectionString, ongoing.ConnectionOptions{})
 	if err == nil {

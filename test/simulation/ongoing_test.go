@@ -11,8 +11,8 @@ import (
 // unusableConnection needs a driver that no simulated node has. Its task is claimed, fails, moves
 // and is deleted, but sends nothing.
 var unusableConnection = state.ConnectionString{
-	ConnectionName: state.ConnectionName{Type: "Sql", Name: "nowhere"},
-	Definition:     json.RawMessage(`{"Name":"nowhere","Type":"Sql","FactoryName":"None","ConnectionString":"Host=nowhere"}`),
+	Type: "Sql", Name: "nowhere",
+	Definition: json.RawMessage(`{"Name":"nowhere","Type":"Sql","FactoryName":"None","ConnectionString":"Host=nowhere"}`),
 }
 
 // administerOngoing advances the life cycle of an ongoing task, or of a server-wide replication, by

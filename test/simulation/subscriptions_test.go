@@ -36,7 +36,7 @@ func keepDefinition(def state.Subscription) (state.Subscription, error) { return
 // subscriptions.
 func changeSubscription(c *client) (err error) {
 	nodes := c.proc.Cluster().State().Nodes
-	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition}
+	change := subscriptions.Change{Name: checkedSubscription, Define: keepDefinition}
 	side := taskconfig.Ref{Name: fmt.Sprint("side ", c.rand.IntN(2))}
 	switch c.rand.IntN(7) {
 	case 0:
@@ -62,7 +62,7 @@ func changeSubscription(c *client) (err error) {
 func (sim *simulation) createSubscription(query string) {
 	ctx, cancel := context.WithTimeout(sim.t.Context(), time.Minute)
 	defer cancel()
-	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: setQuery(query, true)}
+	change := subscriptions.Change{Name: checkedSubscription, Define: setQuery(query, true)}
 	if _, err := sim.nodes[0].current().Subscriptions().Create(ctx, "", dbName, change); err != nil {
 		sim.t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func (sim *simulation) subscribe() *consumer {
 func (sim *simulation) checkSubscription(c *consumer, size int) {
 	sim.waitUntil("the workers have all documents", convergeTimeout, func() string {
 		proc := sim.replicaNodes(size)[0].current() // A draining node may lose its replica meanwhile.
-		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition, Disabled: new(false)}
+		change := subscriptions.Change{Name: checkedSubscription, Define: keepDefinition, Disabled: new(false)}
 		if _, err := proc.Subscriptions().Update(sim.t.Context(), "", dbName, change, false); err != nil {
 			return err.Error()
 		}

@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -140,7 +139,7 @@ func newContainer(t *testing.T, address string) objstore.Destination {
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
 	client, err := container.NewClientWithSharedKeyCredential(s.CustomServerURL+"/"+s.StorageContainer, key, &container.ClientOptions{
-		ClientOptions: policy.ClientOptions{Transport: httpClient()},
+		Transport: httpClient(),
 	})
 	must(t, err)
 	_, err = client.Create(t.Context(), nil)

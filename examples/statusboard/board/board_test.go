@@ -167,7 +167,7 @@ func TestLoadPage_FiltersAndPaginates(t *testing.T) {
 
 func TestNewChart_AlignsLinesByRun(t *testing.T) {
 	entry := func(n int, v float64) client.Entry { return client.Entry{At: minute(n), Values: []float64{v}} }
-	m := &metric{Metric: report.Metric{Unit: "ns/op"}, Subjects: []string{"a", "b"}}
+	m := &metric{Unit: "ns/op", Subjects: []string{"a", "b"}}
 	c := newChart(m, [][]client.Entry{{entry(0, 2000), entry(50, 3600)}, {entry(1, 0)}})
 	got := []string{c.Top, c.Unit, c.Lines[0].Points, c.Lines[0].Latest, c.Lines[0].Change, c.Lines[1].Points}
 	want := []string{"4", "µs/op", "45.0,50.0 225.0,10.0", "3.6", "+80%", "135.0,100.0"}

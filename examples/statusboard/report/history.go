@@ -65,7 +65,7 @@ func parseHistoryRow(row map[string]string) (Sample, error) {
 		return Sample{}, fmt.Errorf("median %.40q: write a plain number, such as 1234.5", row["median"])
 	}
 	s := Sample{
-		Metric:  Metric{Group: "History", Name: row["workload"], Unit: row["unit"]},
+		Group: "History", Name: row["workload"], Unit: row["unit"],
 		Subject: row["subject"],
 		Commit:  row["commit"],
 		Time:    day,

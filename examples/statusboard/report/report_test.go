@@ -79,7 +79,7 @@ func TestParseHistory_ReadsEveryRowOfTheProject(t *testing.T) {
 func TestParseHistory_AcceptsSpreadsheetForms(t *testing.T) {
 	const table = header + "2026-12-18\t01d075b\thttp start\trookery\t35.7\tms\n"
 	want := []report.Sample{{
-		Metric:  report.Metric{Group: "History", Name: "http start", Unit: "ms"},
+		Group: "History", Name: "http start", Unit: "ms",
 		Subject: "rookery",
 		Commit:  "01d075b",
 		Time:    time.Date(2026, 12, 18, 0, 0, 0, 0, time.UTC),

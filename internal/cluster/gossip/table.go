@@ -48,7 +48,7 @@ type NodeStatus struct {
 // generation. The table owns r.
 func New(self uint64, started time.Time, r *rand.Rand) *Table {
 	t := &Table{self: self, rand: r, statuses: map[uint64]*entry{}}
-	t.statuses[self] = &entry{version: version{generation: uint64(max(0, started.UnixMilli()))}}
+	t.statuses[self] = &entry{generation: uint64(max(0, started.UnixMilli()))}
 	return t
 }
 

@@ -96,9 +96,10 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 						vector = changevector.Merge(vector, parseVector(t, v))
 					}
 				}
-				v := docstore.Version{Deleted: rapid.Bool().Draw(t, "deletion"), Document: docstore.Document{
-					ID: id, ChangeVector: vector.String(), LastModified: m.now, Collection: "Users", Data: body,
-				}}
+				v := docstore.Version{
+					Deleted: rapid.Bool().Draw(t, "deletion"),
+					ID:      id, ChangeVector: vector.String(), LastModified: m.now, Collection: "Users", Data: body,
+				}
 				if v.Deleted {
 					v.Data = nil
 				}
@@ -193,7 +194,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 				}
 				if i == 1 {
 					_, err = m.store.AddConflict(tx, docstore.Version{
-						Document: docstore.Document{ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: m.now},
+						ID: "a", ChangeVector: "B:1-1123456789012345678901", Data: body, LastModified: m.now,
 					})
 				} else {
 					_, err = m.store.Put(tx, docstore.Put{ID: "a", Data: body})
@@ -244,7 +245,7 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 			return err
 		}
 		for _, vector := range []string{"B:1-1123456789012345678901", result.ChangeVector + ", C:1-2123456789012345678901"} {
-			v := docstore.Version{Document: docstore.Document{ID: "a", ChangeVector: vector, Data: body, LastModified: m.now}}
+			v := docstore.Version{ID: "a", ChangeVector: vector, Data: body, LastModified: m.now}
 			if added, err := m.store.AddConflict(tx, v); err != nil || !added {
 				t.Fatalf("AddConflict(%s) = %v, %v, want true, nil", vector, added, err)
 			}
@@ -274,7 +275,7 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	m.open(t)
 	at := m.now
 	version := func(text string) docstore.Version {
-		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: at}, Deleted: text == ""}
+		v := docstore.Version{ID: "a", LastModified: at, Deleted: text == ""}
 		if text != "" {
 			body, err := jsondoc.Parse([]byte(text))
 			if err != nil {
@@ -338,7 +339,7 @@ func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 		}
 		for i, id := range []string{"a", "b", "C", "e"} {
 			v := docstore.Version{
-				Document: docstore.Document{ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: m.now}, Deleted: true,
+				ID: id, ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", i+1), LastModified: m.now, Deleted: true,
 			}
 			if _, err := m.store.AddConflict(tx, v); err != nil {
 				return err

@@ -77,10 +77,10 @@ func (f *feedReader) addConflict(t *rapid.T) {
 	must(t, err)
 	f.remoteEtag++
 	f.update(t, func(tx *storage.WriteTx) error {
-		_, err := f.store.AddConflict(tx, docstore.Version{Document: docstore.Document{
+		_, err := f.store.AddConflict(tx, docstore.Version{
 			ID: feedIDs.Draw(t, "id"), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.remoteEtag),
 			LastModified: time.Unix(1e9, 0), Collection: "Users", Data: data,
-		}})
+		})
 		return err
 	})
 }

@@ -352,7 +352,7 @@ func TestApply_KeepsExtensionsOfDocumentInConflict(t *testing.T) {
 	b.update(t, func(tx *storage.WriteTx) error {
 		data, err := jsondoc.Parse([]byte(`{"a":2}`))
 		if err == nil {
-			_, err = b.store.AddConflict(tx, docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "C:1-0123456789012345678901", Data: data}})
+			_, err = b.store.AddConflict(tx, docstore.Version{ID: id, ChangeVector: "C:1-0123456789012345678901", Data: data})
 		}
 		return err
 	})

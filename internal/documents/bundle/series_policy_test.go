@@ -199,8 +199,8 @@ func TestSeriesPolicies_ExpiredRangesStayInTheGroup(t *testing.T) {
 			if got := a.store.SeriesStats(tx).DeletedRanges; got != want {
 				t.Errorf("%d ranges are stored, want %d", got, want)
 			}
-			for r := range a.store.DeletedRanges(tx, 0) {
-				t.Errorf("an export would include %+v", r)
+			for r, err := range a.store.DeletedRanges(tx, 0) {
+				t.Errorf("an export would include %+v, with the error %v", r, err)
 			}
 			for c, err := range a.store.Feed(tx, 0, bundle.NewKinds(bundle.DeletedRanges)) {
 				if err != nil {

@@ -146,7 +146,7 @@ func (m *groupMerge) mergeEntries(list []entry) (merged []entry, changed bool) {
 func (m *groupMerge) addOutcome(before, after entry) {
 	total, _ := after.parts.Total()
 	out := Outcome{
-		Counter: Counter{Name: after.name, Total: total, Parts: after.parts}, Existed: before.parts.Live(),
+		Name: after.name, Total: total, Parts: after.parts, Existed: before.parts.Live(),
 		Exists: after.parts.Live(), Changed: true,
 	}
 	out.Renamed = before.name != after.name

@@ -31,7 +31,7 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 			if i%4 == 0 || i > 8 {
 				continue
 			}
-			v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "Z:1-BBBBBBBBBBBBBBBBBBBBBB", LastModified: f.now, Data: body}}
+			v := docstore.Version{ID: id, ChangeVector: "Z:1-BBBBBBBBBBBBBBBBBBBBBB", LastModified: f.now, Data: body}
 			if added, err := f.store.AddConflict(tx, v); err != nil || !added {
 				t.Fatalf("AddConflict added no conflict (error %v)", err)
 			}

@@ -69,7 +69,7 @@ type ClusterPlanner struct {
 
 // NewClusterPlanner returns a planner that reads tx.
 func NewClusterPlanner(s *Store, tx storage.Tx) *ClusterPlanner {
-	return &ClusterPlanner{draft: draft{store: s, cfg: s.Config()}, tx: tx}
+	return &ClusterPlanner{store: s, cfg: s.Config(), tx: tx}
 }
 
 // Plan sets in.Version, and replaces in.Data with the body to store, which is valid until the next

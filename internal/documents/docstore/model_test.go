@@ -344,9 +344,10 @@ func (m *storeMachine) applyRandomWrite(t *rapid.T, tx *storage.WriteTx) {
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
-		m := &storeMachine{fixture: f, model: model{
+		m := &storeMachine{
+			fixture:   f,
 			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, collectionNames: map[string]string{},
-		}}
+		}
 		defer m.MustClose(t)
 		applyWrites := func(t *rapid.T, tx *storage.WriteTx) {
 			for range rapid.IntRange(2, 5).Draw(t, "changes") {

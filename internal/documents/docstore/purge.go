@@ -66,7 +66,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 	if tombstones, err = s.completeDeletes(tx, tombstones); err != nil {
 		return PurgeCounts{}, err
 	}
-	w := write{draft: draft{store: s}, tx: tx}
+	w := write{store: s, tx: tx}
 	for _, marker := range tombstones {
 		if _, err := s.tombstones.Delete(tx, marker.key); err != nil {
 			return PurgeCounts{}, err

@@ -53,7 +53,7 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	if exists, err := s.Exists(tx, FoldCase(in.ID)); !exists {
 		return false, err // the common case, which needs no body
 	}
-	w, imported, err := s.startVersion(tx, &Version{Document: Document{ID: in.ID, Data: in.Data, LastModified: in.Restore.At}})
+	w, imported, err := s.startVersion(tx, &Version{ID: in.ID, Data: in.Data, LastModified: in.Restore.At})
 	defer w.release()
 	switch {
 	case err != nil:

@@ -23,7 +23,7 @@ func FuzzDecode(f *testing.F) {
 
 func TestOutcome_OmitsLargeResponse(t *testing.T) {
 	for size, want := range map[int]int{receipt.ResponseBytesMax: receipt.ResponseBytesMax, receipt.ResponseBytesMax + 1: 0} {
-		r := receipt.Receipt{ID: receipt.ID{Writer: "w", Number: 5}, Response: make([]byte, size)}
+		r := receipt.Receipt{Writer: "w", Number: 5, Response: make([]byte, size)}
 		got, ok := receipt.Decode("w", position, r.AppendOutcome(nil))
 		if !ok || got.ID != r.ID || len(got.Response) != want {
 			t.Errorf("response of %d bytes: Decode() = %v with a response of %d bytes, want %d", size, got.ID, len(got.Response), want)

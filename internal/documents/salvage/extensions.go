@@ -140,7 +140,7 @@ func (e *extensionWriter) beginDocument(ref *rowRef) error {
 		return nil // the second pass has reported it
 	}
 	e.owner = &owner{
-		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, out: out, ref: *ref,
+		ID: d.ID, Collection: d.Collection, etag: d.Etag, out: out, ref: *ref,
 		counters: parseNameList(lists.Counters), series: parseNameList(lists.TimeSeries),
 	}
 	return nil

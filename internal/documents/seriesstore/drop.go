@@ -31,7 +31,7 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp StampFunc) erro
 		if err := s.dropSegments(tx, w.seriesKey); err != nil {
 			return err
 		}
-		tombstone := rangeTombstone{span: span{from: r.Start, to: r.End}, round: w.round}
+		tombstone := rangeTombstone{from: r.Start, to: r.End, round: w.round}
 		if err := s.addTombstone(tx, bytes.Clone(w.seriesKey), tombstone, stamp); err != nil {
 			return err
 		}

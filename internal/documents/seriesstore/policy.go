@@ -138,7 +138,7 @@ func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeser
 func (s *Store) addGapTombstones(tx *storage.WriteTx, id SeriesID, gaps []timeseries.Span, round uint32) error {
 	seriesKey := seriesrow.AppendSeriesKey(nil, id.Document, id.Name)
 	for _, gap := range gaps {
-		tombstone := rangeTombstone{span: span{from: gap.From, to: gap.To}, round: round}
+		tombstone := rangeTombstone{from: gap.From, to: gap.To, round: round}
 		if err := s.addTombstone(tx, seriesKey, tombstone, s.stamp); err != nil {
 			return err
 		}

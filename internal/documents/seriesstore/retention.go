@@ -45,7 +45,7 @@ func (s *Store) removeBefore(tx *storage.WriteTx, r *Record, cutoff timeseries.I
 		})
 	hasRemovedLive := r.Start < end
 	if err == nil && hasRemovedLive && p.RecordsRemovals {
-		expired := rangeTombstone{span: span{from: timeseries.InstantMin, to: last}, round: s.writer.round, isExpired: true}
+		expired := rangeTombstone{from: timeseries.InstantMin, to: last, round: s.writer.round, isExpired: true}
 		err = s.recordExpired(tx, bytes.Clone(s.writer.seriesKey), expired, p)
 	}
 	return result, end < cutoff, err

@@ -97,7 +97,7 @@ func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Ins
 	if err != nil || !result.Changed {
 		return result, err
 	}
-	tombstone := rangeTombstone{span: span{from: from, to: to}, round: s.writer.round}
+	tombstone := rangeTombstone{from: from, to: to, round: s.writer.round}
 	return result, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), tombstone, s.stamp)
 }
 

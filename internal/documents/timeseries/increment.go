@@ -143,7 +143,7 @@ func (v View) Sums(from, to Instant) iter.Seq2[Sum, error] {
 
 func (s *Sum) add(e Entry) {
 	if s.Nodes == nil {
-		*s = Sum{Entry: Entry{At: e.At, Tag: sumTag}, Nodes: map[string][]float64{}}
+		*s = Sum{At: e.At, Tag: sumTag, Nodes: map[string][]float64{}}
 	}
 	s.Values = addValues(s.Values, e.Values)
 	// After its prefix, the tag contains the node tag, a hyphen and the database ID. Tags from

@@ -64,22 +64,14 @@ func readableName(name string) string {
 
 // parseDirectory parses the name of an index directory.
 func parseDirectory(name string) (directory, bool) {
-	rest, number, ok1 := cutLast(name, ".")
-	rest, fingerprintHash, ok2 := cutLast(rest, ".")
+	rest, number, ok1 := strings.CutLast(name, ".")
+	rest, fingerprintHash, ok2 := strings.CutLast(rest, ".")
 	n, err := strconv.Atoi(number)
 	const hashDigits = 16
 	if !ok1 || !ok2 || err != nil || len(rest) < hashDigits || len(fingerprintHash) != hashDigits {
 		return directory{}, false
 	}
 	return directory{name: name, nameHash: rest[len(rest)-hashDigits:], fingerprintHash: fingerprintHash, generation: n}, true
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return "", s, false
-	}
-	return s[:i], s[i+len(sep):], true
 }
 
 // listDirectories lists the index directories, and finishes any interrupted removals.

@@ -53,7 +53,7 @@ func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(
 	s.FillDefaults(d)
 	var runner *dryRunner
 	build := func(x *Index) error {
-		runner = &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
+		runner = &dryRunner{FieldNames: x.program.fields, batch: x.newBatch()}
 		return runner.run(ctx, sample)
 	}
 	return s.withIndexInMemory(ctx, s.resolveSpec(d), s.opts.Documents, build, func(x *Index) (err error) {

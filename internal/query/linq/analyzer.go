@@ -13,7 +13,7 @@ import (
 // TokenStream method combines a tokenizer and filters for which Rookery has built-in equivalents.
 // The class is only parsed, and never run. The error is a *CompileError.
 func CompileAnalyzer(name, source string) (terms.Recipe, error) {
-	p := &analyzerParser{parser: parser{lexer: lexer{text: source}}, vars: map[string]analyzerValue{}}
+	p := &analyzerParser{text: source, vars: map[string]analyzerValue{}}
 	switch {
 	case len(source) > TextBytesMax:
 		p.fail(0, fmt.Sprintf("the text is longer than %d bytes", TextBytesMax), "")

@@ -16,7 +16,7 @@ type parser struct {
 
 // parse parses a whole definition.
 func parse(text string) (node, error) {
-	p := &parser{lexer: lexer{text: text}}
+	p := &parser{text: text}
 	switch {
 	case len(text) > TextBytesMax:
 		p.fail(0, fmt.Sprintf("the text is longer than %d bytes", TextBytesMax), "")

@@ -235,7 +235,7 @@ func cutAtPlaceholder(raw string) (text string, offset int) {
 // placeholder parses a placeholder into part, and returns the offset after its closing brace. off
 // is the offset of its expression in p.text, and end is the offset of the string's closing quote.
 func (p *parser) placeholder(off, end int, part *partNode) int {
-	sub := parser{lexer: lexer{text: p.text[:end], off: off}, depth: p.depth}
+	sub := parser{text: p.text[:end], off: off, depth: p.depth}
 	sub.advance()
 	part.value = sub.expr()
 	if sub.tok.is(":") || sub.tok.is(",") {

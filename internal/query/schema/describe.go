@@ -77,7 +77,7 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 	if o.Sample <= 0 {
 		o.Sample = SampleDefault
 	}
-	d := describer{Description: Description{Collection: c.Name, Documents: total, Fields: []*Field{}}, includeMetadata: o.Metadata}
+	d := describer{Collection: c.Name, Documents: total, Fields: []*Field{}, includeMetadata: o.Metadata}
 	size, sampledBytes := int64(min(o.Sample, SampleMax)), 0
 	for doc, err := range c.sample(total, size) {
 		if err == nil {

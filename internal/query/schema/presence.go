@@ -137,7 +137,7 @@ func (p *Presence) withField(ctx context.Context, source Source, path string, fn
 		case latestState == pastState:
 			return fn(latest, field)
 		}
-		olderField := &fieldState{scan: scan{matchEtag: field.matchEtag, lastAbsentState: field.lastAbsentState}, suggestion: field.suggestion}
+		olderField := &fieldState{matchEtag: field.matchEtag, lastAbsentState: field.lastAbsentState, suggestion: field.suggestion}
 		return past.withOwnTx(func(c Collection) error { return fn(c, olderField) })
 	})
 }

@@ -19,7 +19,7 @@ func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (don
 		return func() {}, nil
 	}
 	if h.hasMonitoringToken(req, rt) {
-		r.Caller = access.Caller{Grant: access.Grant{Clearance: access.Operator}, Via: access.ViaMonitoringToken}
+		r.Caller = access.Caller{Clearance: access.Operator, Via: access.ViaMonitoringToken}
 		return func() {}, nil
 	}
 	if r.Caller, err = h.env.Identify(req, rt.Permission); rt.Permission == access.Anyone {

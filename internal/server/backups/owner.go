@@ -166,7 +166,7 @@ func (s *Service) Operation(ctx context.Context, database string, id operation.I
 		cancel()
 		if remote := resp.Operation; remote != nil {
 			status := operation.Status{
-				ID: id, Spec: operation.Spec{Database: d.Name, Kind: remote.Kind, Permission: access.AdminDatabase},
+				ID: id, Database: d.Name, Kind: remote.Kind, Permission: access.AdminDatabase,
 				State: remote.State, Progress: remote.Progress, Result: remote.Result,
 			}
 			if remote.Error != nil {

@@ -242,7 +242,7 @@ func (d *decision) outcome(out *database.OrderedResult) values.TransactionOutcom
 
 // result returns the result of a transaction that the log has decided.
 func (d *decision) result(out *database.OrderedResult) (cluster.Result, error) {
-	result := cluster.Result{Index: uint64(out.Position), Outcome: values.Outcome{Transaction: new(d.outcome(out))}}
+	result := cluster.Result{Index: uint64(out.Position), Transaction: new(d.outcome(out))}
 	if d.earlier != nil {
 		result = cluster.Result{Index: d.earlier.Index, Outcome: d.earlier.Outcome}
 	}

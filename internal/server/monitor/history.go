@@ -72,14 +72,12 @@ func ProcessSampleOf(snapshot *metrics.Snapshot) ProcessSample {
 
 func newProcessSample(at time.Time, value func(name metrics.Name, label string) float64) ProcessSample {
 	return ProcessSample{
-		At: at,
-		Reading: memory.Reading{
-			ResidentBytes: int64(value(metrics.ProcessResidentBytes, "")),
-			HeapBytes:     int64(value(metrics.HeapObjectBytes, "")),
-			Goroutines:    int(value(metrics.Goroutines, "")),
-			Collections:   int64(value(metrics.GCCyclesTotal, "")),
-			Paused:        metrics.Duration(value(metrics.GCPauseSecondsTotal, "")),
-		},
+		At:             at,
+		ResidentBytes:  int64(value(metrics.ProcessResidentBytes, "")),
+		HeapBytes:      int64(value(metrics.HeapObjectBytes, "")),
+		Goroutines:     int(value(metrics.Goroutines, "")),
+		Collections:    int64(value(metrics.GCCyclesTotal, "")),
+		Paused:         metrics.Duration(value(metrics.GCPauseSecondsTotal, "")),
 		AvailableBytes: int64(value(metrics.MemoryAvailableBytes, "")),
 		CPU: CPUTimes{
 			Process: metrics.Duration(value(metrics.CPUSecondsTotal, "process")),

@@ -327,7 +327,7 @@ func (r *Registry) Status(database string, id ID) (Status, error) {
 		if refusal := r.reserved[i].refusal; refusal != nil {
 			return *refusal, nil
 		}
-		return Status{ID: id, Spec: Spec{Database: database}}, nil
+		return Status{ID: id, Database: database}, nil
 	}
 	return Status{}, &MissingError{ID: id}
 }
@@ -378,7 +378,7 @@ func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 		r.reserved = slices.Delete(r.reserved, i, i+1)
 		now := r.now()
 		r.finished = append(r.finished, Status{
-			ID: id, Spec: Spec{Database: database}, State: Canceled, StartedAt: now, EndedAt: now, Err: context.Canceled,
+			ID: id, Database: database, State: Canceled, StartedAt: now, EndedAt: now, Err: context.Canceled,
 		})
 		return true, nil
 	}

@@ -65,7 +65,7 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 	leaf := chain[0]
 	if clearance := s.clearanceBySettings(chain); clearance != "" {
-		return Client{Grant: access.Grant{Clearance: clearance}, Name: leaf.Subject.CommonName, Thumbprint: cert.Thumbprint(leaf)}, nil
+		return Client{Clearance: clearance, Name: leaf.Subject.CommonName, Thumbprint: cert.Thumbprint(leaf)}, nil
 	}
 	if r, ok := s.clients.rows(s.state())[cert.Fingerprint(leaf)]; ok {
 		return r.value, nil

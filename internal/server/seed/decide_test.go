@@ -12,7 +12,7 @@ import (
 
 func TestDecide_ChoosesActionAndExplainsWaiting(t *testing.T) {
 	report := func(instance string, state seed.State, cluster string, seeds ...string) seed.Report {
-		return seed.Report{URL: instance, Status: seed.Status{Instance: instance, State: state, ClusterID: cluster, Seeds: seeds}}
+		return seed.Report{URL: instance, Instance: instance, State: state, ClusterID: cluster, Seeds: seeds}
 	}
 	a, b := report("a", seed.Empty, ""), report("b", seed.Empty, "")
 	c, d := report("c", seed.Member, "X"), report("d", seed.Member, "X")

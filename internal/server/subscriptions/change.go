@@ -133,8 +133,10 @@ func (s *Service) retryEdit(
 
 func (e *editAttempt) create(ctx context.Context, change Change) (Result, error) {
 	settings, _ := e.service.config.ForDatabase(e.record.Settings) // invalid values are left out
-	defaults := state.Subscription{Name: change.Name}
-	defaults.Archived = string(settings.SubscriptionsArchived)
+	defaults := state.Subscription{
+		Name:     change.Name,
+		Archived: string(settings.SubscriptionsArchived),
+	}
 	def, err := change.Define(defaults)
 	if err != nil {
 		return Result{}, err
@@ -232,7 +234,7 @@ func (e *editAttempt) encodeProgress(p job.Progress, from string) ([]byte, error
 	if err != nil {
 		return nil, asInvalidError(err)
 	}
-	task := state.Task{TaskName: state.TaskName{Kind: state.SubscriptionKind}}
+	task := state.Task{Kind: state.SubscriptionKind}
 	progress, err := e.replica.Jobs.ProgressWithPosition(job.TaskStatus{Task: task, Progress: p}, position)
 	return progress, asInvalidError(err)
 }
@@ -265,7 +267,7 @@ func (e *editAttempt) assignment(prev state.Assignment, change Change) (state.As
 }
 
 func (e *editAttempt) unchangedResult(def state.Subscription) Result {
-	return Result{Ref: taskconfig.Ref{ID: def.PublicID(), Name: def.Name}, Index: e.clusterState.Index}
+	return Result{ID: def.PublicID(), Name: def.Name, Index: e.clusterState.Index}
 }
 
 // propose commits cmd, which changes the subscription with this ID. id is 0 for a new subscription,
@@ -285,7 +287,7 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 	case id == 0:
 		id = result.Index
 	}
-	return Result{Ref: taskconfig.Ref{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
+	return Result{ID: id, Name: result.Outcomes[0].Name, Index: result.Index, Modified: true}, nil
 }
 
 // HasAllWrites reports whether db contains all writes covered by the change vector in text, so that

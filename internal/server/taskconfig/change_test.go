@@ -11,8 +11,8 @@ import (
 
 func TestServerWide_SelectsByNameOnlyWithoutID(t *testing.T) {
 	tasks := taskconfig.ServerWideBackups(&state.State{ServerWideBackups: []state.ServerWideBackup{
-		{Backup: state.Backup{ID: 1, Name: "Daily"}},
-		{Backup: state.Backup{ID: 2, Name: "Weekly"}},
+		{ID: 1, Name: "Daily"},
+		{ID: 2, Name: "Weekly"},
 	}})
 	check := func(ref taskconfig.Ref, want ...uint64) {
 		t.Helper()

@@ -151,7 +151,7 @@ func FuzzFixedTree(f *testing.F) {
 // FuzzState checks that decoding never panics, and that a decoded state encodes to the same bytes.
 func FuzzState(f *testing.F) {
 	f.Add(btree.AppendFixedState(nil, btree.FixedState{
-		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
+		Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7,
 		ValueBytes: 8,
 	}))
 	f.Fuzz(func(t *testing.T, data []byte) {

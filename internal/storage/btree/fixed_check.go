@@ -11,8 +11,8 @@ import (
 func CheckFixed(v FixedView, visit func(no page.No, pages int)) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := fixedChecker{
-			checker: checker{view: View{pages: v.pages, state: v.state.State}, visit: visit, yield: yield},
-			fixed:   v,
+			view: View{pages: v.pages, state: v.state.State}, visit: visit, yield: yield,
+			fixed: v,
 		}
 		if (v.state.Root == 0) != (v.state.Depth == 0) || v.state.Depth > depthMax {
 			c.report(v.state.Root, depthReason)

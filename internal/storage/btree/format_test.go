@@ -43,7 +43,7 @@ func readFormatTable(t *testing.T, heading string) [][2]string {
 // documented offset must yield the fields in order.
 func TestState_MatchesDocumentedFormat(t *testing.T) {
 	state := btree.FixedState{
-		State:      btree.State{Root: 0x11, Depth: 2, Entries: 0x33, LeafPages: 0x44, BranchPages: 0x55, OverflowPages: 0x66},
+		Root: 0x11, Depth: 2, Entries: 0x33, LeafPages: 0x44, BranchPages: 0x55, OverflowPages: 0x66,
 		ValueBytes: 7,
 	}
 	data := btree.AppendFixedState(nil, state)

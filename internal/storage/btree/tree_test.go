@@ -336,7 +336,7 @@ func TestPut_ResizesSoleEntryOfFragmentedPage(t *testing.T) {
 
 func TestDecodeState_RejectsInvalidState(t *testing.T) {
 	valid := btree.FixedState{
-		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
+		Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7,
 		ValueBytes: 8,
 	}
 	data := btree.AppendFixedState(nil, valid)

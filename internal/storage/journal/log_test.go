@@ -78,7 +78,7 @@ func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, end, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, end, err := replay(testOptions(disk), journal.Start{Journal: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 		b[end.Off-2000]++ // in the payload of the last record
 		return b
 	})
-	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Journal: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +147,7 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 			appendRecord(t, log, tx, 3000)
 		}
 		damage(disk)
-		start := journal.Start{Position: journal.Position{Journal: 1}}
+		start := journal.Start{Journal: 1}
 		got, _, err := replay(testOptions(disk), start)
 		if _, ok := errors.AsType[*journal.CorruptError](err); !ok {
 			t.Errorf("%s: got %v after %d records, want *CorruptError", name, err, len(got))
@@ -201,7 +201,7 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 	}
 	// Stale records in a recycled file must not be replayed.
 	got, _, err := replay(testOptions(disk), journal.Start{
-		Position: journal.Position{Journal: s.FirstNumber}, Tx: firstRecordTx(t, disk, s.FirstNumber) - 1, Hash: firstRecordPrevHash(t, disk, s.FirstNumber),
+		Journal: s.FirstNumber, Tx: firstRecordTx(t, disk, s.FirstNumber) - 1, Hash: firstRecordPrevHash(t, disk, s.FirstNumber),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -249,7 +249,7 @@ func TestAppend_RecoversFromFullDisk(t *testing.T) {
 	}
 	disk.SetSizeBytesMax(0)
 	appendRecord(t, log, 3, 3000)
-	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Journal: 1})
 	if err != nil || len(got) != 3 {
 		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
@@ -270,7 +270,7 @@ func TestAppend_KeepsTheNextFileForSmallerRecords(t *testing.T) {
 	}
 	appendRecord(t, log, 2, 3000)
 	appendRecord(t, log, 3, 3000)
-	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Journal: 1})
 	if err != nil || len(got) != 3 {
 		t.Errorf("replay = %q, %v, want 3 records", got, err)
 	}
@@ -318,7 +318,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 		acked := workload(disk)
 		for _, mode := range memfs.CrashModes() {
 			crashed := disk.AfterCrash(mode, random.Uint64())
-			got, _, err := replay(testOptions(crashed), journal.Start{Position: journal.Position{Journal: 1}})
+			got, _, err := replay(testOptions(crashed), journal.Start{Journal: 1})
 			if err != nil {
 				if acked == 0 {
 					continue // the power cut came before the first journal file's directory entry was durable
@@ -367,7 +367,7 @@ func TestReplay_RejectsRecordFromAnotherHashChain(t *testing.T) {
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	got, _, err := replay(testOptions(disk), journal.Start{Position: journal.Position{Journal: 1}})
+	got, _, err := replay(testOptions(disk), journal.Start{Journal: 1})
 	if _, ok := errors.AsType[*journal.CorruptError](err); !ok {
 		t.Errorf("got %v and records %v, want *CorruptError", err, got)
 	}

@@ -233,7 +233,7 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("open journal %d: %w", number, err)
 	}
-	return &preparedFile{fileInfo: fileInfo{Number: number, SizeBytes: size}, handle: handle}, nil
+	return &preparedFile{Number: number, SizeBytes: size, handle: handle}, nil
 }
 
 // revertToSpare turns a file that already has its journal name, but cannot be used now, into a

@@ -40,7 +40,7 @@ func (r *Rebuilder) Add(record []byte) error {
 	if r.first.Tx == 0 {
 		r.first = h
 	} else if err := checkFollows(h, r.last.Env, Start{
-		Position: Position{Journal: r.last.Journal}, Tx: r.last.Tx, Hash: r.last.Hash,
+		Journal: r.last.Journal, Tx: r.last.Tx, Hash: r.last.Hash,
 	}); err != nil {
 		return err
 	}

@@ -37,7 +37,8 @@ func (h headerPage) no() page.No { return page.Number(h) }
 func (h headerPage) pageCount() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
 
 // createdCount returns the number of data pages created so far.
-func (h headerPage) createdCount() int     { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
+func (h headerPage) createdCount() int { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
+
 func (h headerPage) setCreatedCount(n int) { binary.LittleEndian.PutUint16(h[createdOff:], uint16(n)) }
 
 // allCreated reports whether all data pages have been created.

@@ -191,7 +191,10 @@ func (a *replicatedWrite) Traits() database.Traits { return database.Ordinary }
 // onlyDocument returns the only document of the database.
 func onlyDocument(db *databasetest.DB) (id, text string) {
 	db.MustView(func(tx *storage.ReadTx) error {
-		for d := range db.Store().ByID(tx, "") {
+		for d, err := range db.Store().ByID(tx, "") {
+			if err != nil {
+				return err
+			}
 			id, text = d.ID, string(d.Data.Root().Raw())
 		}
 		return nil

@@ -65,7 +65,7 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 		}
 		d := dryRunner{
 			options: &r.options, pipe: p, request: request,
-			DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}},
+			Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{},
 		}
 		if err := r.options.DB.ViewContext(ctx, func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
 			return nil, err

@@ -108,7 +108,7 @@ func (n *node) withLock(f func()) {
 func (n *node) task() etl.Task {
 	// The API key makes the word "destination" a secret, so that tests can see that errors are
 	// redacted.
-	conn := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
+	conn := connection.String{Name: "dw", Type: connection.Raven, APIKey: "destination"}
 	return etl.Task{Key: taskKey, Definition: n.def, Connection: conn, Driver: n.destination.Driver}
 }
 
@@ -232,8 +232,10 @@ type fakeOwnership struct {
 
 var errFenced = errors.New("fenced")
 
-func (o *fakeOwnership) Position() (p string)                 { o.node.withLock(func() { p = o.position }); return p }
-func (o *fakeOwnership) Advance(p string)                     { o.node.withLock(func() { o.position = p }) }
+func (o *fakeOwnership) Position() (p string) { o.node.withLock(func() { p = o.position }); return p }
+
+func (o *fakeOwnership) Advance(p string) { o.node.withLock(func() { o.position = p }) }
+
 func (o *fakeOwnership) Report(err error)                     { o.node.withLock(func() { o.reportedErr = err }) }
 func (o *fakeOwnership) AddProcessed(int64)                   {}
 func (o *fakeOwnership) Term(context.Context) (uint64, error) { return o.term, nil }

@@ -323,9 +323,7 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 			Name: allQuotes[:etldef.TransformNameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.TruncateMessage(allQuotes), RanAt: now,
 			NextTry: now, ConfirmedSequence: 1 << 60, Outage: true, Paused: true, MayHaveMissedDeletes: true,
 			LastError: etl.Failure{At: now, Message: etl.TruncateMessage(allQuotes)},
-			Mark: etl.Mark{
-				Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax),
-			},
+			Epoch:     "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/etldef.TransformsMax),
 		})
 	}
 	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: allQuotes[:1024]}})); size > state.TaskProgressBytesMax-256 {

@@ -112,7 +112,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	}
 	now := time.Now()
 	for _, v := range p.listed {
-		c.listed = append(c.listed, handledVersion{version: version{vector: v}, listedAt: now})
+		c.listed = append(c.listed, handledVersion{vector: v, listedAt: now})
 	}
 	return c, nil
 }

@@ -76,7 +76,7 @@ func (l *lookahead) add(etag int64, v version) {
 	}
 	limit, gap := l.limiter.limit(v.vector)
 	if gap > stragglerGap && len(l.stragglers) < stragglersMax {
-		l.stragglers = append(l.stragglers, trackedRow{etag: etag, version: version{vector: slices.Clone(v.vector)}})
+		l.stragglers = append(l.stragglers, trackedRow{etag: etag, vector: slices.Clone(v.vector)})
 		return
 	}
 	i := slices.IndexFunc(l.watermarks, func(s replicaWatermarks) bool { return sameReplica(s.replica, limit) })

@@ -100,7 +100,7 @@ func (c *putReceipt) SizeBytes() int { return 0 }
 func (c *putReceipt) Traits() database.Traits { return database.Ordinary }
 
 func (c *putReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	r := receipt.Receipt{ID: receipt.ID{Writer: "w", Number: 1}, Position: "A:1-" + databaseID}
+	r := receipt.Receipt{Writer: "w", Number: 1, Position: "A:1-" + databaseID}
 	return store.Receipts().Put(tx, &r, 100, c.now)
 }
 

@@ -42,7 +42,7 @@ func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 		}
 		refreshDisabled := record{"Refresh": `{"Disabled":true}`}
 		f.Reconcile(refreshDisabled.database(state.Subscription{
-			ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true},
+			ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", Delayed: true,
 		}))
 		putWithRefreshAfter("late", time.Minute)
 		f.sleep(time.Second)

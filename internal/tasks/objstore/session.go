@@ -128,7 +128,7 @@ func (sess *Session) credentials(ctx context.Context, refusedSerial int) (creden
 // earliest and after credentialsAgeMax at the latest.
 func (sess *Session) fetch(ctx context.Context) (credentials, error) {
 	d := sess.configured
-	c := credentials{Destination: Destination{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}}
+	c := credentials{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}
 	if err := c.addSecret(sess.secrets); err != nil {
 		return c, err
 	}

@@ -170,7 +170,10 @@ func (f *fixture) wantAcked(want int) {
 
 func (f *fixture) countDocuments(prefix string) (n int) {
 	f.db.MustView(func(tx *storage.ReadTx) error {
-		for range f.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
+		for _, err := range f.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
+			if err != nil {
+				return err
+			}
 			n++
 		}
 		return nil

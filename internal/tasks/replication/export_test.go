@@ -18,7 +18,7 @@ type Ack = externalAck
 
 // EncodeBatch encodes items as a batch message that ends at the sender's etag 1.
 func EncodeBatch(items ...bundle.Item) []byte {
-	b := batch{batchHeader: batchHeader{To: bundle.Position{Own: 1}, Items: len(items)}}
+	b := batch{To: bundle.Position{Own: 1}, Items: len(items)}
 	for i := range items {
 		b.items = bundle.AppendItem(b.items, &items[i])
 	}

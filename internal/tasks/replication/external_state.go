@@ -122,7 +122,7 @@ func (e *externalState) startSession(x *exchange) (*peer, error) {
 			return nil, refusedf("%d databases are connected to this task already", peersMax)
 		}
 		p = &peer{
-			destination: destination{Key: key, Link: x.session.Link, Peer: x.session.Peer, Database: x.remoteHello.Database, DatabaseID: x.remoteHello.GroupID},
+			Key: key, Link: x.session.Link, Peer: x.session.Peer, Database: x.remoteHello.Database, DatabaseID: x.remoteHello.GroupID,
 		}
 		e.peers[key] = p
 	}
@@ -290,7 +290,7 @@ func (e *externalState) mergeRecords(records []json.RawMessage) error {
 			if !e.evictIfFullLocked(d.Link) {
 				continue
 			}
-			p = &peer{destination: destination{Key: d.Key, Link: d.Link, Peer: d.Peer, Database: d.Database, DatabaseID: d.DatabaseID}}
+			p = &peer{Key: d.Key, Link: d.Link, Peer: d.Peer, Database: d.Database, DatabaseID: d.DatabaseID}
 			e.peers[d.Key] = p
 			e.wakeTrackerLocked()
 		}

@@ -137,7 +137,7 @@ func New(opts Options) *Set {
 		// SetHasExternalPeers makes writes keep the records that databases outside the group need.
 		// That is also necessary if this database only sends, which its stored destination records
 		// show.
-		for range opts.DB.Store().Destinations(tx) {
+		for range opts.DB.Store().Destinations(tx) { //nolint:errcheck // An unreadable record counts too.
 			external = true
 		}
 		opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = external })

@@ -21,8 +21,8 @@ import (
 func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
 	v := docstore.Version{
-		Document: docstore.Document{ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts"},
-		Deleted:  text == "",
+		ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts",
+		Deleted: text == "",
 	}
 	if text != "" {
 		var err error

@@ -74,7 +74,7 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	if err != nil {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
 	}
-	d := &dispatcher{run: r, source: source{options: r.def.SubscriptionOptions, matcher: matcher}}
+	d := &dispatcher{run: r, options: r.def.SubscriptionOptions, matcher: matcher}
 	d.guard = opts.DB.Guard("subscription " + r.def.Name)
 	if d.term, err = r.task.Term(ctx); err != nil {
 		return nil, fmt.Errorf("claim the subscription: %w", err)

@@ -50,7 +50,7 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	}
 	builder := &batchBuilder{
 		dispatcher: d,
-		itemBuffer: itemBuffer{buffer: d.hub.buffers.get()},
+		buffer:     d.hub.buffers.get(),
 		startedAt:  time.Now(),
 		bytesMax:   batchMemory.Grant(batchBytesMin, batchBytesMax),
 	}

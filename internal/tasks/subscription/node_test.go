@@ -147,8 +147,10 @@ func (ft *fakeTask) withLock(f func()) {
 	f()
 }
 
-func (ft *fakeTask) Position() (p string)                 { ft.withLock(func() { p = ft.position }); return p }
-func (ft *fakeTask) Advance(p string)                     { ft.withLock(func() { ft.position = p }) }
+func (ft *fakeTask) Position() (p string) { ft.withLock(func() { p = ft.position }); return p }
+
+func (ft *fakeTask) Advance(p string) { ft.withLock(func() { ft.position = p }) }
+
 func (ft *fakeTask) AddProcessed(n int64)                 { ft.withLock(func() { ft.handled += n }) }
 func (ft *fakeTask) Report(error)                         {}
 func (ft *fakeTask) Connected()                           {}

@@ -49,7 +49,7 @@ func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOpt
 	if err != nil {
 		return nil, err
 	}
-	runner := &dryRunner{source: source{options: o, matcher: matcher}, limit: min(max(limit, 1), TryDocsMax)}
+	runner := &dryRunner{options: o, matcher: matcher, limit: min(max(limit, 1), TryDocsMax)}
 	runner.body = backpressure.NewPeak(memory.FromContext(ctx)) // It lasts until the response is sent.
 	if runner.cursor, err = feed.Open(h.opts.DB, runner.feedSource(), position, nil); err != nil {
 		return nil, err

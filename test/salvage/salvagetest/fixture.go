@@ -158,9 +158,9 @@ func (f *Fixture) randomCommand(t testing.TB, id string) database.Command {
 // replica.
 func (f *Fixture) conflictCommand(t testing.TB, id string) database.Command {
 	t.Helper()
-	v := docstore.Version{Document: docstore.Document{
+	v := docstore.Version{
 		ID: id, Collection: "Docs", LastModified: f.tick(), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", f.random.IntN(1000)),
-	}}
+	}
 	if v.Deleted = f.random.IntN(3) == 0; v.Deleted {
 		return &database.AddConflict{In: v}
 	}

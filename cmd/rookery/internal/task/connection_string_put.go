@@ -15,7 +15,6 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 const (
@@ -198,7 +197,7 @@ func (f *connectionFlags) buildSQL(text, factory, userKey string) (c connection.
 			text = strings.TrimLeft(strings.TrimRight(text, "; ")+";", ";") + p[0] + "=" + connection.Quote(p[1])
 		}
 	}
-	return connection.String{Type: connection.SQL, SQLSettings: connection.SQLSettings{ConnectionString: text, FactoryName: factory}}, err
+	return connection.String{Type: connection.SQL, ConnectionString: text, FactoryName: factory}, err
 }
 
 // pairsFromURL converts the URL of a SQL database to the key-value pairs of a connection string. It
@@ -222,7 +221,7 @@ func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error
 }
 
 func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
-	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.apiKey}}
+	c := connection.String{Type: connection.Raven, APIKey: f.apiKey}
 	for address := range strings.SplitSeq(list, ",") {
 		remote, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
 		if err != nil {
@@ -265,7 +264,7 @@ func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers str
 	}
 	kafka := &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: options}
 	return connection.String{
-		Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.Kafka, Kafka: kafka},
+		Type: connection.Queue, BrokerType: connection.Kafka, Kafka: kafka,
 	}, err
 }
 
@@ -282,7 +281,7 @@ func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address 
 	}
 	rabbit := &connection.RabbitMQSettings{ConnectionString: address}
 	return connection.String{
-		Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.RabbitMQ, RabbitMQ: rabbit},
+		Type: connection.Queue, BrokerType: connection.RabbitMQ, RabbitMQ: rabbit,
 	}, nil
 }
 
@@ -291,8 +290,8 @@ func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address 
 // encoded form.
 func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
 	c := connection.String{
-		Type:            connection.ElasticSearch,
-		ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")},
+		Type:  connection.ElasticSearch,
+		Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ","),
 	}
 	switch id, key, hasID := strings.Cut(f.apiKey, ":"); {
 	case f.user != "":
@@ -308,21 +307,25 @@ func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nod
 }
 
 func (f *connectionFlags) buildOpenAI(_ *cobra.Command, _ cli.Remote, endpoint string) (connection.String, error) {
-	c := connection.String{Type: connection.AI}
-	c.OpenAI = &connection.OpenAISettings{APIKey: f.apiKey, Endpoint: endpoint, Model: f.model, Dimensions: f.dimensions}
+	c := connection.String{
+		Type:   connection.AI,
+		OpenAI: &connection.OpenAISettings{APIKey: f.apiKey, Endpoint: endpoint, Model: f.model, Dimensions: f.dimensions},
+	}
 	return c, nil
 }
 
 func (f *connectionFlags) buildOllama(_ *cobra.Command, _ cli.Remote, uri string) (connection.String, error) {
-	c := connection.String{Type: connection.AI}
-	c.Ollama = &connection.OllamaSettings{URI: uri, Model: f.model}
+	c := connection.String{
+		Type:   connection.AI,
+		Ollama: &connection.OllamaSettings{URI: uri, Model: f.model},
+	}
 	return c, nil
 }
 
 func (f *connectionFlags) buildParquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
 	dest, err := f.parquetTarget.destination(db.BaseURL, location)
 	return connection.String{
-		Type: connection.Olap, Settings: objstore.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP},
+		Type: connection.Olap, Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP,
 	}, err
 }
 

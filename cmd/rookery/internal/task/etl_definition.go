@@ -81,11 +81,11 @@ func (f *etlFlags) applyToDefinition(cmd *cobra.Command, def etlObject) error {
 	}
 	var tables []etlObject
 	for _, text := range f.tables {
-		i := strings.LastIndexByte(text, ':')
-		if i < 0 {
+		table, column, ok := strings.CutLast(text, ":")
+		if !ok {
 			return cli.Usagef("--table %s: add the column for document IDs, such as %s:id", text, text)
 		}
-		tables = append(tables, etlObject{"TableName": text[:i], "DocumentIdColumn": text[i+1:]})
+		tables = append(tables, etlObject{"TableName": table, "DocumentIdColumn": column})
 		def["SqlTables"] = tables
 	}
 	if len(f.collections) == 0 && !cmd.Flags().Changed("script") {

@@ -194,7 +194,7 @@ func (r *Result) Bucket(q Query, aggregateFields ...string) (Bucket, error) {
 // of the field, which is cheaper than reading records if many rows match. It returns false if the
 // buckets are invalid, because two terms are spellings of the same value.
 func (s *searcher) countByTerms(out *bucketSorter, f *Field, rows rowSet) (ok bool, err error) {
-	scan := orderedScan{searcher: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
+	scan := orderedScan{searcher: s, rows: rows, order: ordering{{By: ByText, field: f}}}
 	multiValued, err := s.rowsWithMeta(markMultiValued, f.number)
 	if err != nil {
 		return false, err
@@ -364,7 +364,7 @@ func (c *facetCollector) ensureBucket(text []byte, hasValue bool) (*openBucket, 
 		if err := c.reserveBucket(int64(openBucketBytes + 2*len(text) + aggregateBytes*len(c.aggregated))); err != nil {
 			return nil, err
 		}
-		b = &openBucket{Bucket: Bucket{Text: string(text), Aggregates: make([]Aggregate, len(c.aggregated))}}
+		b = &openBucket{Text: string(text), Aggregates: make([]Aggregate, len(c.aggregated))}
 		c.buckets[string(key)] = b
 	} else if isTemporal && string(text) < b.Text {
 		b.Text = string(text)

@@ -33,7 +33,7 @@ type pageSearch struct {
 
 // searchPage runs req with a walk or with the set of all matches, whichever is cheaper.
 func (s *searcher) searchPage(req *Request, order ordering) (result *Result, err error) {
-	p := &pageSearch{planner: planner{searcher: s}, request: req, order: order}
+	p := &pageSearch{searcher: s, request: req, order: order}
 	spentBefore := s.spent()
 	total, walks, isLazy := p.plan()
 	switch {

@@ -124,7 +124,7 @@ func (s *searcher) attachScorer(r *Result, q Query, rows rowSet, o ordering) (or
 		return nil, err
 	}
 	if len(o) == 0 {
-		o = ordering{{Order: Order{By: ByScore}}}
+		o = ordering{{By: ByScore}}
 	}
 	for i := range o {
 		o[i].scores = r.scores

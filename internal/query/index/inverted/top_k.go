@@ -94,7 +94,7 @@ func (s *scorer) rowsByScore(expected int) iter.Seq2[uint32, error] {
 
 // sortByScore sorts all rows, and yields them without the first skip.
 func (s *scorer) sortByScore(skip int, yield func(uint32, error) bool) error {
-	order := ordering{{Order: Order{By: ByScore}, scores: s}}
+	order := ordering{{By: ByScore, scores: s}}
 	return s.runSortPass(&sortPass{yielded: skip}, s.rows.rowSet, order, func(r spool.Record) bool {
 		s.last = scoredRow{decodeScore(r.Key), binary.BigEndian.Uint32(r.Value), true}
 		return yield(s.last.row, nil)

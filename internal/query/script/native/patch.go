@@ -16,7 +16,7 @@ type patchState struct {
 // CompilePatch is like CompileBody for a program that may change `this`. Each name in params is a field of
 // args that the source abbreviates as $name.
 func CompilePatch(source string, params []string) *Program {
-	c := &compiler{patchState: patchState{isPatch: true, params: params}}
+	c := &compiler{isPatch: true, params: params}
 	p := c.compileBody(source)
 	if p != nil && c.otherUses == 0 {
 		slices.SortFunc(c.paths, slices.Compare)

@@ -85,7 +85,7 @@ func (n *Node) AddConflictVersion(t testing.TB, id, text string) {
 		t.Fatal(err)
 	}
 	version := docstore.Version{
-		Document: docstore.Document{ID: id, ChangeVector: RemoteChangeVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == "",
+		ID: id, ChangeVector: RemoteChangeVector, LastModified: time.Unix(1e9, 0), Deleted: text == "",
 	}
 	if text != "" {
 		if version.Data, err = jsondoc.Parse([]byte(text)); err != nil {

@@ -57,7 +57,7 @@ func decodeRangeInclude(name string, rest web.Params) (seriesInclude, error) {
 // series.
 func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 	n, err := parseLastValue(rest, "timeType", "timeValue")
-	include := seriesInclude{requestedRange: requestedRange{name: name}, lastPeriod: timeseries.TimeValue{Value: int32(n)}}
+	include := seriesInclude{name: name, lastPeriod: timeseries.TimeValue{Value: int32(n)}}
 	if err == nil {
 		err = include.lastPeriod.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
 	}
@@ -69,7 +69,7 @@ func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 
 func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
 	n, err := parseLastValue(rest, "countType", "countValue")
-	return seriesInclude{requestedRange: requestedRange{name: name}, lastCount: n}, err
+	return seriesInclude{name: name, lastCount: n}, err
 }
 
 // parseLastValue checks that the parameter typeParam is "Last", and returns the positive integer in

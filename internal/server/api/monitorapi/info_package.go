@@ -99,7 +99,7 @@ func (h *handler) getClusterInfoPackage(r *web.Request) error {
 // checked that its client is an operator.
 func PeerParts(env *web.Env, logs *logbuffer.Handler) diagnosis.PartSource {
 	h := &handler{env: env, server: env.Server, now: env.Now, logs: logs}
-	operator := access.Caller{Grant: access.Grant{Clearance: access.Operator}, Via: access.ViaCertificate}
+	operator := access.Caller{Clearance: access.Operator, Via: access.ViaCertificate}
 	return func(databases []string) []diagnosis.Part { return h.nodeParts(operator, databases) }
 }
 

@@ -103,7 +103,7 @@ type shopDatabase struct {
 // createShopDatabase creates an empty database on n, and returns it with an empty model.
 func createShopDatabase(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
-	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
+	s := &shopDatabase{node: n, name: name}
 	s.mustRequest(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
 	return s
 }

@@ -88,7 +88,7 @@ func (d *csvDraft) close() {
 }
 
 func (d *csvDraft) addPart() (_ *csvDraftPart, err error) {
-	p := &csvDraftPart{csvPass: csvPass{request: d.request, reserved: d.request.Memory().NewReservation(), draft: d}}
+	p := &csvDraftPart{request: d.request, reserved: d.request.Memory().NewReservation(), draft: d}
 	p.blocks = []csvDraftBlock{{text: &p.text}}
 	d.parts = append(d.parts, p)
 	p.columns = d.columns.Clone()

@@ -18,7 +18,7 @@ func TestOperationState_NamesTheClassesOfEveryKind(t *testing.T) {
 			for _, header := range []http.Header{{"Raven-Client-Version": {"6.2.0"}}, {"Upgrade": {"websocket"}}} {
 				r := &web.Request{Response: &web.Response{}, HTTP: &http.Request{Header: header}}
 				value := json.RawMessage(`{"Documents":3,"Files":1,"Details":[{"Id":"a"}]}`)
-				err := OperationState(nil, r, operation.Status{Spec: operation.Spec{Kind: kind}, Result: value, Progress: value})
+				err := OperationState(nil, r, operation.Status{Kind: kind, Result: value, Progress: value})
 				for _, part := range []string{`"Result":{"$type":"Raven.Client.` + result + ", ", `"Progress":{"$type":"Raven.Client.` + progress + ", ", want} {
 					if err != nil || !json.Valid(r.Buf) || !strings.Contains(string(r.Buf), part) {
 						t.Errorf("%s: got %s (%v), want %s", kind, r.Buf, err, part)

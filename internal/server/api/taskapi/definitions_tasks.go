@@ -119,7 +119,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 			return subscriptions.Check(d.r.DB, def)
 		},
 		Apply: func(c *deploy.Change) (err error) {
-			change := subscriptions.Change{Ref: taskconfig.Ref{Name: c.Name}}
+			change := subscriptions.Change{Name: c.Name}
 			if c.Action == deploy.Delete {
 				_, err = d.subscriptions.Delete(ctx, "", d.record.Name, change.Ref, func(state.Subscription) error { return nil })
 				return err

@@ -98,7 +98,7 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 		results = append(results, hubAccess{
 			Name: a.Name, Thumbprint: a.Thumbprint, Certificate: a.Certificate, Subject: c.Subject.String(), Issuer: c.Issuer.String(),
 			NotBefore: string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)),
-			Paths: repldef.Paths{HubToSink: append([]string{}, a.HubToSink...), SinkToHub: append([]string{}, a.SinkToHub...)},
+			HubToSink: append([]string{}, a.HubToSink...), SinkToHub: append([]string{}, a.SinkToHub...),
 		})
 	}
 	return r.JSON(map[string]any{"Results": results, "TotalResults": len(all)})

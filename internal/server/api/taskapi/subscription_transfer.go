@@ -60,7 +60,7 @@ func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (note
 	if def.Webhook != nil && !disabled {
 		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
 	}
-	change := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}
+	change := subscriptions.Change{Name: name, Disabled: &disabled}
 	change.Define = func(old state.Subscription) (state.Subscription, error) {
 		def.ID, def.Etag, def.Name = old.ID, old.Etag, old.Name
 		return def, checkWebhookPermission(t.request, old, def)

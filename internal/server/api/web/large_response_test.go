@@ -37,7 +37,7 @@ func TestStreamLarge_CopiesOnlyBeyondBudget(t *testing.T) {
 		t.Helper()
 		buf := bufpool.Concat(content)
 		text := web.NewLargeText(buf[:100], buf[100:200], buf[200:])
-		text.SetSource(&docstore.BorrowedDocument{Document: docstore.Document{Data: buf}, Buffer: buf})
+		text.SetSource(&docstore.BorrowedDocument{Data: buf, Buffer: buf})
 		recorder := httptest.NewRecorder()
 		r := newRequest(t, budget, &interceptedWriter{recorder, beforeWrite})
 		r.Str("[")

@@ -61,7 +61,7 @@ func newNode() *node { return &node{history: new(metrics.History), now: epoch, i
 // run takes snapshots of a healthy node A for some seconds, and lets fault change each one.
 func (n *node) run(seconds int, fault func(*sample)) {
 	for start := n.now; n.now.Sub(start).Seconds() < float64(seconds); n.now = n.now.Add(n.interval) {
-		s := &sample{Snapshot: metrics.Snapshot{At: n.now}, second: n.now.Sub(start).Seconds()}
+		s := &sample{At: n.now, second: n.now.Sub(start).Seconds()}
 		s.set(metrics.BuildInfo, 1, "1.0", "A", "id")
 		s.set(metrics.ClusterHasLeader, 1)
 		s.set(metrics.PeerUp, 1, "B")

@@ -103,8 +103,8 @@ func TestList_MergesReportsAndForgetsSilentNodes(t *testing.T) {
 	payload, err := gossip.Record{Alerts: b.Report()}.Encode()
 	must(t, err)
 	a.peers = []cluster.PeerStatus{
-		{Tag: "B", NodeStatus: gossip.NodeStatus{At: a.now, Payload: payload}},
-		{Tag: "D", NodeStatus: gossip.NodeStatus{At: a.now, Payload: []byte(`{"Format":1,"Alerts":7}`)}},
+		{Tag: "B", At: a.now, Payload: payload},
+		{Tag: "D", At: a.now, Payload: []byte(`{"Format":1,"Alerts":7}`)},
 	}
 	a.wantAfter(10, "B:DiskHangs AB:NodeDown")
 	a.wantAfter(1, "A:NodeDown")
@@ -198,8 +198,8 @@ func TestPlannedAbsences(t *testing.T) {
 func TestRecordStalls_ReportsEachLongStallOnce(t *testing.T) {
 	n := newTestNode(t, "A")
 	stalls := []database.Stall{
-		{BatchRun: database.BatchRun{Start: n.now, Duration: 2 * time.Second, Bytes: 64 << 20}, Cause: database.CauseLargeTransaction},
-		{BatchRun: database.BatchRun{Start: n.now, Duration: time.Second}, Cause: database.CauseDisk},
+		{Start: n.now, Duration: 2 * time.Second, Bytes: 64 << 20, Cause: database.CauseLargeTransaction},
+		{Start: n.now, Duration: time.Second, Cause: database.CauseDisk},
 	}
 	n.recordStalls("Shop", stalls, n.recordStalls("Shop", stalls, time.Time{}))
 	var s metrics.Snapshot

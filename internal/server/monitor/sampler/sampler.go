@@ -221,11 +221,12 @@ func (s *Sampler) rebuildReaders(registered *registry, replicas []*replica.Repli
 
 func (d *database) addReader(r *replica.Replica, source DatabaseSource) {
 	read := source.Open(r)
-	added := &reader{forHealth: source.ForHealth, Source: Source{
-		Name:     source.Name + " of database " + r.Record.Name,
-		Interval: source.Interval,
-		Read:     func(out *metrics.Snapshot) { r.Readers.Do(func() { read(out) }) },
-	}}
+	added := &reader{
+		forHealth: source.ForHealth,
+		Name:      source.Name + " of database " + r.Record.Name,
+		Interval:  source.Interval,
+		Read:      func(out *metrics.Snapshot) { r.Readers.Do(func() { read(out) }) },
+	}
 	if source.SkipIdle != nil {
 		added.skipIdle = func() bool { return r.Idle.Load() && source.SkipIdle(r) }
 	}

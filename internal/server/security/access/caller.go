@@ -33,7 +33,7 @@ type Caller struct {
 // UnsecuredCaller returns the caller for requests on a listener without authentication. It has full
 // access.
 func UnsecuredCaller() Caller {
-	return Caller{Grant: Grant{Clearance: ClusterAdmin}, Via: ViaUnsecured}
+	return Caller{Clearance: ClusterAdmin, Via: ViaUnsecured}
 }
 
 // Check is like May, but returns an error that explains a denial. The error does not reveal whether

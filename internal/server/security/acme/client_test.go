@@ -17,7 +17,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/security/acme"
 )
@@ -33,10 +32,10 @@ func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
 	for _, name := range []string{
 		"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test",
 	} {
-		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
+		_, err := acme.New(acme.Options{Directory: "https://ca.test", Names: []string{name}})
 		wantErrorCode(t, err, errcode.ACMEInvalidName)
 	}
-	_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "http://ca.test", Names: []string{"a.test"}}})
+	_, err := acme.New(acme.Options{Directory: "http://ca.test", Names: []string{"a.test"}})
 	wantErrorCode(t, err, errcode.ACMEUnreachable)
 }
 
@@ -49,7 +48,7 @@ func TestObtain_ReportsMisconfiguration(t *testing.T) {
 	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()}
 	obtain := func(transport http.RoundTripper) error {
 		c, err := acme.New(acme.Options{
-			ACME:      config.ACME{Directory: web.URL, Names: []string{"a.test"}, Resolvers: []string{web.Listener.Addr().String()}},
+			Directory: web.URL, Names: []string{"a.test"}, Resolvers: []string{web.Listener.Addr().String()},
 			Transport: transport, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 		})
 		if err == nil {

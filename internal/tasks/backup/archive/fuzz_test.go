@@ -40,7 +40,7 @@ func FuzzPart(f *testing.F) {
 		f.Add(b, p.Pages, p.IndexOff)
 	}
 	f.Fuzz(func(t *testing.T, b []byte, pages int, indexOff int64) {
-		p := Part{Object: Object{Size: int64(len(b))}, First: 1, Last: 11, Pages: pages, IndexOff: indexOff}
+		p := Part{Size: int64(len(b)), First: 1, Last: 11, Pages: pages, IndexOff: indexOff}
 		if p.check() != nil {
 			return
 		}

@@ -109,7 +109,7 @@ type streamReader struct {
 }
 
 func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) {
-	s := &streamReader{r: r, unpacker: unpacker{name: name}, encodedFrame: make([]byte, headerBytes)}
+	s := &streamReader{r: r, name: name, encodedFrame: make([]byte, headerBytes)}
 	err := s.fill(s.encodedFrame)
 	if err == nil {
 		s.unpacker, err = newUnpacker(name, s.encodedFrame, key, streamContent)

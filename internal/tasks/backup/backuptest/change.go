@@ -256,11 +256,12 @@ func (g *generator) rollUp(id string) (database.Command, error) {
 // conflict simulates a write or a deletion of the document by another replica.
 func (g *generator) conflict(id string) database.Command {
 	tag, collection := pick(g, "X", "Y"), g.collection(id)
-	v := docstore.Version{Deleted: g.IntN(4) == 0, Document: docstore.Document{
-		ID: id, Collection: collection,
+	v := docstore.Version{
+		Deleted: g.IntN(4) == 0,
+		ID:      id, Collection: collection,
 		ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+g.Int64N(1<<40), deriveID("replica "+tag)),
 		LastModified: g.instant().Time(),
-	}}
+	}
 	if !v.Deleted {
 		v.Data = g.body(collection)
 	}

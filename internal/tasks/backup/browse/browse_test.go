@@ -43,7 +43,7 @@ func takeSnapshot(t *testing.T, db *database.DB, target *targettest.Memory, pare
 	defer export.Close()
 	env := &archive.Environment{Identity: db.Env().Identity(), Header: export.Header(), Start: export.Start(), End: export.Start()}
 	manifest := &archive.Manifest{
-		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: env,
+		Kind: archive.Snapshot, DatabaseID: "id", Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: env,
 	}
 	if manifest.StartChain(manifest.Time, nil); parent != nil {
 		manifest.ExtendChain(parent, manifest.Time, nil)
@@ -184,7 +184,7 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 	var collections []docstore.CollectionStats
 	must(t, b.View(func(tx *storage.ReadTx) (err error) { collections, err = b.Store().Collections(tx); return err }))
 	for _, c := range collections {
-		r, err := browse.Recover(t.Context(), b.DB, into, browse.Recovery{Selection: browse.Selection{Collection: c.Name}, OnlyMissing: onlyMissing})
+		r, err := browse.Recover(t.Context(), b.DB, into, browse.Recovery{Collection: c.Name, OnlyMissing: onlyMissing})
 		if must(t, err); r.Processed() != r.Total {
 			t.Errorf("Recover(%s) = %+v, want all Total documents processed", c.Name, r)
 		}
@@ -255,7 +255,7 @@ func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
 	db, target := newUsersBackup(t, 3)
 	b := openBackup(t, newestPointOptions(t, target, nil))
 	must(t, errors.Join(db.Do(t.Context(), newPut(t, "users/0", "later")), db.Do(t.Context(), &database.Delete{ID: "users/1"})))
-	in := browse.Recovery{Selection: browse.Selection{IDs: []string{"users/0", "USERS/1", "users/1", "users/2", "users/9"}}, OnlyMissing: true}
+	in := browse.Recovery{IDs: []string{"users/0", "USERS/1", "users/1", "users/2", "users/9"}, OnlyMissing: true}
 	for _, want := range []string{
 		"{Total:4 Restored:1 Unchanged:0 Kept:2 Skipped:0 NotFound:[users/9]}", "{Total:4 Restored:1 Unchanged:2 Kept:0 Skipped:0 NotFound:[users/9]}",
 	} {

@@ -103,9 +103,7 @@ func isConflict(err error) bool {
 // names.
 func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (doc *backupDocument, err error) {
 	doc = &backupDocument{
-		Document: docstore.Document{
-			ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data),
-		},
+		ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data),
 	}
 	doc.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
 	if doc.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {

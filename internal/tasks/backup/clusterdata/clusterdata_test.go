@@ -41,7 +41,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	return &fixture{t: t, Source: clusterdata.Source{Cluster: backuptest.Cluster(t, "shop"), Database: "shop"}}
+	return &fixture{t: t, Cluster: backuptest.Cluster(t, "shop"), Database: "shop"}
 }
 
 func (f *fixture) propose(commands ...state.Command) {

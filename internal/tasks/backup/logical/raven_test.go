@@ -38,9 +38,11 @@ func TestRestore_AppliesRavenDBIncrements(t *testing.T) {
 		var got strings.Builder
 		db, err := restoreFiles(t, logical.RestoreOptions{OnNote: func(note string) { got.WriteString(note) }}, files[:i+1]...)
 		must(t, err)
-		o := transfer.ExportOptions{Form: dump.Dump}
-		o.OperateOnTypes = dump.KindsOf(dump.Documents, dump.CounterGroups, dump.TimeSeries)
-		o.CompressionAlgorithm = dump.Plain
+		o := transfer.ExportOptions{
+			Form:                 dump.Dump,
+			OperateOnTypes:       dump.KindsOf(dump.Documents, dump.CounterGroups, dump.TimeSeries),
+			CompressionAlgorithm: dump.Plain,
+		}
 		_, err = transfer.Export(t.Context(), db, nil, &got, o, func(transfer.Report) {})
 		must(t, err)
 		for _, want := range wants {

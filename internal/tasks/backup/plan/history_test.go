@@ -142,7 +142,7 @@ func (h *history) shipClusterData(delta bool) {
 // addBackup adds a backup, and commits concurrentCommits transactions while it runs.
 func (h *history) addBackup(kind archive.Kind, full bool, concurrentCommits int) *archive.Backup {
 	h.advanceClock(time.Second)
-	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
+	b := &archive.Backup{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}
 	parent := h.lastBackups[kind]
 	if full = full || parent == nil || !slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.ID == parent.ID }); full {
 		b.StartChain(h.now, h.idRandom)

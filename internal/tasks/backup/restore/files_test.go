@@ -37,7 +37,7 @@ func takeSnapshot(t testing.TB, env *storage.Env, target objstore.Target, parent
 	defer export.Close()
 	archived := &archive.Environment{Identity: env.Identity(), Header: export.Header(), Start: export.Start(), End: export.Start()}
 	manifest := &archive.Manifest{
-		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: archived,
+		Kind: archive.Snapshot, DatabaseID: "id", Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: archived,
 	}
 	if manifest.StartChain(manifest.Time, nil); parent != nil {
 		manifest.ExtendChain(parent, manifest.Time, nil)

@@ -154,6 +154,7 @@ func (f *fixture) IsReserved(id int64) (result bool) {
 	f.withLock(func() { result = f.reserved[id] })
 	return result
 }
+
 func (f *fixture) IsClosing() (result bool) { f.withLock(func() { result = f.closing }); return result }
 
 type fakeRunner struct {
@@ -169,7 +170,7 @@ func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progres
 			r.f.failuresLeft, err = r.f.failuresLeft-1, errors.New("no room")
 		}
 		if r.f.partialFailure {
-			result.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
+			result.Targets = []backup.TargetResult{{Method: backup.MethodFull}, {Error: "no room"}}
 		}
 	})
 	if err != nil {

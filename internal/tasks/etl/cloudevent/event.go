@@ -114,7 +114,7 @@ func (b *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 		body := jsondoc.AppendString([]byte(`{"Id":`), c.ID)
 		body = append(jsondoc.AppendString(append(body, `,"Collection":`...), c.Collection), '}')
 		events = append(events, Event{
-			Target: q.Name, RoutingKey: q.DeleteRoutingKey, Body: body, Delete: true, Attributes: load.Attributes{Type: DeleteType},
+			Target: q.Name, RoutingKey: q.DeleteRoutingKey, Body: body, Delete: true, Type: DeleteType,
 		})
 	}
 	return events

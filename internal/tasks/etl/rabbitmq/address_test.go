@@ -13,7 +13,7 @@ import (
 )
 
 func newDestination(url string, requireTLS bool) (load.Destination, error) {
-	o := load.Options{Node: connection.Node{RequireTLS: requireTLS}}
+	o := load.Options{RequireTLS: requireTLS}
 	o.Connection.RabbitMQ = &connection.RabbitMQSettings{ConnectionString: url}
 	return rabbitmq.NewDestination(o)
 }

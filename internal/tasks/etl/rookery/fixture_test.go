@@ -68,7 +68,7 @@ func (td *testDatabase) newOptions(script string, targets ...string) load.Option
 	return load.Options{
 		Connection: connection.String{Type: connection.Raven, RavenSettings: settings}, Definition: etldef.Definition{EtlType: connection.Raven},
 		Transform: etldef.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
-		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: egress.Policy{AllowLoopback: true}, Now: time.Now},
+		Task: "task", Source: "/databases/Shop/etl/copy", Policy: egress.Policy{AllowLoopback: true}, Now: time.Now,
 	}
 }
 

@@ -55,7 +55,7 @@ func (c *Container) cachedClient(s objstore.AzureSettings) (*container.Client, e
 	address := strings.TrimRight(cmp.Or(s.CustomServerURL, "https://"+s.AccountName+".blob.core.windows.net"), "/") +
 		"/" + s.StorageContainer
 	options := &container.ClientOptions{
-		ClientOptions: policy.ClientOptions{Transport: sender{c.transport}, Retry: policy.RetryOptions{MaxRetries: -1}},
+		Transport: sender{c.transport}, Retry: policy.RetryOptions{MaxRetries: -1},
 	}
 	c.settings, c.client = s, nil
 	key, err := container.NewSharedKeyCredential(s.AccountName, s.AccountKey)

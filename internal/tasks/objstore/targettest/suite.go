@@ -181,7 +181,7 @@ func (s suite) testList() {
 	s.wantList("a/", all[:3]...)
 	s.wantList("a/b/c", all[2])
 	s.wantList("nothing/here/")
-	for range s.target.List(s.Context(), "") {
+	for range s.target.List(s.Context(), "") { //nolint:errcheck // This only checks that the loop can end early.
 		break
 	}
 }

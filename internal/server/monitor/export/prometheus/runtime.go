@@ -75,8 +75,8 @@ func gcPauses() *dto.MetricFamily {
 
 func gauge(name metrics.Name, help string, value float64) export.Family {
 	return export.Family{
-		Definition: metrics.Definition{Name: name, Type: metrics.Gauge, Help: help},
-		Series:     []metrics.Series{{Value: value}},
+		Name: name, Type: metrics.Gauge, Help: help,
+		Series: []metrics.Series{{Value: value}},
 	}
 }
 
