@@ -141,6 +141,9 @@ func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err)
 
 // ServeHTTP serves one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
+	if hr.Method == "Put" { // The Node.js client adds cluster nodes with this spelling.
+		hr.Method = http.MethodPut
+	}
 	if h.cors != nil && h.serveCORS(w, hr) {
 		return
 	}

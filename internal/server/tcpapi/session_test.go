@@ -290,7 +290,7 @@ func TestSession_SendsReasonForClosing(t *testing.T) {
 	wantFinalMessage(&subscription.ClosedError{Reason: "dropped"}, `"Status":"Closed"`, `"Data":{"CanReconnect":false}`, "dropped")
 	wantFinalMessage(&subscription.ClosedError{CanReconnect: true}, `"Status":"Closed"`, `"Data":{"CanReconnect":true}`)
 	wantFinalMessage(&subscription.NotOwnerError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`,
-		`"CurrentTag":"A"`, `"currentTag":"A"`, "InTicks")
+		`"CurrentTag":"A"`, `"currentTag":"A"`, `"Reasons":[{"A":`, "InTicks")
 	wantFinalMessage(&subscription.NotOwnerError{}, `"RedirectedTag":null`, `"redirectedTag":null`)
 	wantFinalMessage(&state.DatabaseMissingError{Name: "Shop"}, `"Type":"Error"`, "DatabaseDoesNotExistException")
 	wantFinalMessage(errors.New("disk"), `"Type":"Error"`, "disk")

@@ -76,9 +76,9 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 // redirectData returns the Data of a Redirect status. targetTag is empty if the target node is
 // unknown.
 //
-// The tags and reasons appear in both Pascal case and camel case, because the Node.js client reads
-// them in camel case. That client does nothing with the reasons but print them, so it gets them as
-// a string instead of a map. The time that the worker has waited to connect is sent in .NET ticks
+// The tags and reasons appear in both Pascal case and camel case, because older Node.js clients read
+// them in camel case. These do nothing with the reasons but print them, so they get a string instead
+// of a list. The time that the worker has waited to connect is sent in .NET ticks
 // of 100 nanoseconds.
 func redirectData(currentTag, targetTag string, cause error) map[string]any {
 	var target any
@@ -90,7 +90,7 @@ func redirectData(currentTag, targetTag string, cause error) map[string]any {
 		waited = connectErr.waited
 	}
 	return map[string]any{
-		"CurrentTag": currentTag, "RedirectedTag": target, "Reasons": map[string]string{currentTag: cause.Error()},
+		"CurrentTag": currentTag, "RedirectedTag": target, "Reasons": []map[string]string{{currentTag: cause.Error()}},
 		"currentTag": currentTag, "redirectedTag": target, "reasons": cause.Error(),
 		"RegisterConnectionDurationInTicks": waited.Nanoseconds() / 100,
 	}

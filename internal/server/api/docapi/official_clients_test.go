@@ -37,6 +37,9 @@ func TestOfficialClients_Get404ForMissingItems(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/cmpxchg?key=a&key=b", "", officialClient...)
 	n.Want(http.StatusOK, "GET", "/databases/db1/cmpxchg?startsWith=a", "", officialClient...)
 	n.Want(http.StatusOK, "GET", "/databases/db1/cmpxchg?key=a", "", "Raven-Client-Version", "7.2.0", "User-Agent", "node")
+	for version, want := range map[string]int{"7.2.10": http.StatusOK, "7.2.1.72": http.StatusNotFound, "5.4.0": http.StatusNotFound} {
+		n.Want(want, "GET", "/databases/db1/cmpxchg?key=a", "", "Raven-Client-Version", version, "User-Agent", "", "Connection", "keep-alive")
+	}
 
 	for _, url := range []string{"/cmpxchg?key=a", "/revisions?changeVector=a"} {
 		resp := lazyGet(n, url, "", officialClient...)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"strconv"
 	"strings"
 )
 
@@ -55,7 +56,18 @@ func (r *Request) Client() Client {
 			break
 		}
 	}
+	if agent == "" && isNodeTransport(c.version, FirstValue(r.HTTP.Header["Connection"])) {
+		c.library = nodeJS
+	}
 	return c
+}
+
+// isNodeTransport recognizes recent Node.js clients, which send no User-Agent either. It requires both
+// their form of the version and their Connection header, because the .NET client must never match.
+func isNodeTransport(version, connection string) bool {
+	majorText, _, _ := strings.Cut(version, ".")
+	major, _ := strconv.Atoi(majorText)
+	return major >= 7 && strings.Count(version, ".") == 2 && connection == "keep-alive"
 }
 
 // FromOfficialClient reports whether one of RavenDB's client libraries has sent the request.
