@@ -66,6 +66,9 @@ suite("the I/O timeline", () => {
       .getByRole("img", { name: /Orders/ })
       .first()
       .waitFor(); // the timeline row of an index
+    // "Show all" covers only the events that have reached the page.
+    const writes = (await fetchEvents(studio)).filter((e) => e.Type === "JournalWrite").length;
+    await page.getByRole("row", { name: new RegExp(`^Documents ${writes} `) }).waitFor();
     await assertAccessible(page);
     await page.getByRole("button", { name: "Show all" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();

@@ -40,12 +40,16 @@ test("patches are tested on one document, run on all matches, and canceled", asy
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("article").getByText("290 documents processed").waitFor();
   assert.equal((await order("orders/100-A")).Heavy, true);
+  const operationIn = (url) => String(url).match(/operation=(\d+)/)?.[1];
+  await page.waitForURL(operationIn);
+  const finished = operationIn(page.url());
 
   dialog = await openRunDialog();
   // Throttle the patch, so that there is time to cancel it.
   await dialog.getByLabel("Max documents per second").fill("1");
   await dialog.getByRole("button", { name: "Patch 290 documents" }).click();
   await page.getByRole("progressbar", { name: "Progress of Patch by query" }).waitFor();
+  await page.waitForURL((url) => ![undefined, finished].includes(operationIn(url)));
   await page.reload(); // the URL identifies the operation
   await page.getByRole("button", { name: "Cancel" }).click();
   await page
