@@ -5,7 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 )
+
+// pointerUnescaper restores the names in a path, which encoding/json escapes as in a JSON Pointer.
+var pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
 
 // Describe describes an error from decoding a configuration in terms of JSON types instead
 // of Go types.
@@ -28,5 +32,5 @@ func Describe(err error) string {
 	if e.Field == "" {
 		return fmt.Sprintf("it is %s, expected %s", e.Value, want)
 	}
-	return fmt.Sprintf("%s is %s, expected %s", e.Field, e.Value, want)
+	return fmt.Sprintf("%s is %s, expected %s", pointerUnescaper.Replace(e.Field), e.Value, want)
 }

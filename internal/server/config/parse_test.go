@@ -213,7 +213,7 @@ func TestParse_RejectsInvalidInput(t *testing.T) {
 	for file, want := range map[string]string{
 		``: "unexpected EOF", `[]`: "expected a JSON object", `{"DataDir":"a","datadir":"b"}`: "is listed twice",
 		`{"DataDir":"a"} x`: "unexpected text after the object", `{"":1}`: "expected the name", `{"DataDir":["a",{}]}`: "expected a list of plain values",
-		`{"DataDir":`: "unexpected EOF", `{"DataDir":"a",}`: "invalid character", strings.Repeat(`{"a":`, 40): "nested more than 16",
+		`{"DataDir":`: "unexpected EOF", `{"DataDir":"a",}`: "remove the comma", strings.Repeat(`{"a":`, 40): "nested more than 16",
 		strings.Repeat(" ", 1<<20) + "{}": "is this the right file?",
 	} {
 		wantError(want, file, "-c", "s.json")

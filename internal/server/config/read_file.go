@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/unicode15"
@@ -30,6 +31,8 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]raw
 	return list, nil
 }
 
+var trailingComma = regexp.MustCompile(`^\s*,\s*[}\]]`)
+
 // decodeSettings returns the settings in text, in order of appearance. On error, offset is the byte
 // offset of the error, but at least 1, because FileError uses 0 for a file that could not be read.
 func decodeSettings(text []byte, origin Origin) (list []rawSetting, offset int64, err error) {
@@ -38,7 +41,11 @@ func decodeSettings(text []byte, origin Origin) (list []rawSetting, offset int64
 	dec.UseNumber()
 	d := fileDecoder{dec: dec, origin: origin, seen: map[string]bool{}}
 	if err := d.decodeFile(); err != nil {
-		return nil, max(dec.InputOffset(), 1), err
+		offset = dec.InputOffset()
+		if comma := trailingComma.Find(text[offset:]); comma != nil && errors.As(err, new(*json.SyntaxError)) {
+			return nil, offset + int64(bytes.IndexByte(comma, ',')) + 1, errors.New("remove the comma after the last value")
+		}
+		return nil, max(offset, 1), err
 	}
 	return d.list, 0, nil
 }

@@ -51,8 +51,7 @@ func ParseAs(text []byte, t Type, name string) (String, error) {
 		if typeErr.Field == "" {
 			return String{}, Invalidf("it must be a JSON object, not a JSON %s", got)
 		}
-		return String{}, Invalidf("%s cannot be this %s (at byte %d)",
-			typeErr.Field[strings.LastIndexByte(typeErr.Field, '.')+1:], got, typeErr.Offset)
+		return String{}, Invalidf("%s cannot be this %s (at byte %d)", typeErr.Field, got, typeErr.Offset)
 	}
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return String{}, Invalidf("it is not valid JSON at byte %d", syntaxErr.Offset)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // AddGroup adds commands to root, and lists them under the given title in its help. Cobra calls
@@ -73,3 +74,27 @@ func hideGroupUsage(root *cobra.Command) {
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}",
 		`{{if not (index .Annotations "`+groupAnnotation+`")}}`, 1))
 }
+
+// shortenFlagUsages removes "[=true|false]" and "(default [])" from the lists of flags.
+func shortenFlagUsages(root *cobra.Command) {
+	cobra.AddTemplateFunc("flagUsages", func(flags *pflag.FlagSet) string {
+		shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+		flags.VisitAll(func(f *pflag.Flag) {
+			copied := *f
+			if f.Value.Type() == "bool" {
+				copied.Value = switchValue{f.Value}
+			} else if f.Value.Type() == "stringToString" && f.DefValue == "[]" {
+				copied.DefValue = ""
+			}
+			shown.AddFlag(&copied)
+		})
+		shown.SortFlags = flags.SortFlags
+		return shown.FlagUsages()
+	})
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", " | flagUsages"))
+}
+
+// A switchValue has the type for which pflag shows only the name of a flag.
+type switchValue struct{ pflag.Value }
+
+func (switchValue) Type() string { return "boolfunc" }

@@ -15,6 +15,7 @@ func FinalizeCommandTree(root *cobra.Command) {
 	addBuiltinCommands(root)
 	installUsageChecks(root)
 	hideGroupUsage(root)
+	shortenFlagUsages(root)
 	inheritExamples(root)
 	addPermissionHelp(root)
 }
