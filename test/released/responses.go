@@ -79,7 +79,7 @@ func hashDocuments(response object) (json.RawMessage, error) {
 				if !ok && name == "@collection" {
 					value = json.RawMessage(`"@empty"`)
 				}
-				fmt.Fprintf(&text, "%s:%s\n", name, value)
+				fmt.Fprintf(&text, "%s:%s\n", name, string(value))
 			}
 		}
 	}
