@@ -43,7 +43,7 @@ var edits = []edit{
 	},
 	{"runtime/select.go", "j := cheaprandn(uint32(norder + 1))", "j := drawBelow(uint32(norder + 1))"},
 	{"runtime/time.go", "t.rand = cheaprand()", "t.rand = drawBelow(1<<32 - 1)"},
-	{"runtime/rand.go", "mp.cheaprand = rand()", "mp.cheaprand = bootstrapRand()"},
+	{"runtime/rand.go", "uint32(rand())\n\tmp.cheaprand64 = rand()", "uint32(bootstrapRand())\n\tmp.cheaprand64 = bootstrapRand()"},
 	{
 		"runtime/rand.go",
 		"// randn is like rand() % n but faster.\n",
