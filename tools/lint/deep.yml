@@ -19,3 +19,8 @@ linters:
         - name: time-naming
         - name: unexported-return
         - name: var-declaration
+  exclusions:
+    rules:
+      # In the name of a limit, Min means minimum, not minutes.
+      - linters: [revive]
+        text: unit-specific suffix "Min"
