@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A charset is a list of inclusive ranges. Except for normalize, its methods need them sorted and disjoint.
@@ -76,8 +78,24 @@ func (s charset) complement() (others charset) {
 	return others
 }
 
-// lookupProperty returns the characters of \p{name}, or nil if package unicode lacks their table.
+// lookupProperty returns the characters of \p{name} in Unicode 15.0, or nil if package unicode lacks
+// their table.
 func lookupProperty(name string) charset {
+	var current []unicode15.Range
+	for _, r := range lookupCurrentProperty(name) {
+		current = append(current, unicode15.Range{Low: r.low, High: r.high})
+	}
+	if current == nil {
+		return nil
+	}
+	set := make(charset, 0, len(current))
+	for _, r := range unicode15.Class(current) {
+		set = append(set, charRange{r.Low, r.High})
+	}
+	return set
+}
+
+func lookupCurrentProperty(name string) charset {
 	category := func(name string) *unicode.RangeTable {
 		return unicode.Categories[cmp.Or(unicode.CategoryAliases[name], name)]
 	}

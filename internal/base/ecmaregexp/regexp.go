@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // A Budget limits work. Each method reports whether the work may continue. After a refusal, the result
@@ -109,7 +111,7 @@ func compileLinear(pattern string, budget Budget) *Regexp {
 	if parsed.MaxCap() > capturesMax {
 		pattern = removeCaptures(parsed).String()
 	}
-	linear, err := regexp.Compile(pattern)
+	linear, err := unicode15.CompileRegexp(pattern)
 	if err != nil {
 		return nil
 	}

@@ -40,6 +40,10 @@ func TestMatch(t *testing.T) {
 	f(`^(?<q>["']).*?\k<q>$`, `'a'`, `'a"`)
 	f(`^(?:(a)|b)*\1$`, "ab", "aba")
 	f(`^\cJ\u00e4\u{1F600}\ud83d\ude00\x41\0[\b]$`, "\nä😀😀A\x00\b", "")
+	for _, lookahead := range []string{"", "(?=.)"} { // Classes follow Unicode 15.0 in both engines.
+		f(lookahead+`^\p{Ll}\P{So}$`, "ʕ\U0001fae9", "a\U0001f600")
+		f(lookahead+`^\P{Script=Garay}\P{L}$`, "\U00010d4a\U00010d4a", "aa")
+	}
 	f(`^\p{Script=Greek}\P{Letter}[^]$`, "α1\n", "a1\n")
 	f(`^\s.$`, "\uFEFFa", " \r")
 	f(`^.{1,2000}$`, strings.Repeat("ä", 2000), strings.Repeat("ä", 2001))

@@ -1,9 +1,14 @@
-// Package unicode15 maps letter case as Unicode 15.0 does, whichever version the Go release has.
+// Package unicode15 maps letter case and classifies characters as Unicode 15.0 does, whichever version
+// the Go release has.
 //
 // Keys and index terms are stored in lower case. Each version of Unicode adds pairs of letters, so with
 // the functions of the standard library, a newer build would not find what an older one has stored.
 // Unicode never changes the pairs among existing characters. It is therefore enough to ignore the
 // characters that were assigned later.
+//
+// Schemas and index definitions test the classes of characters, so a newer build would also refuse
+// documents that an older one has accepted. Besides adding characters, Unicode sometimes moves one to
+// another category. The function representative lists those.
 package unicode15
 
 import (
@@ -18,7 +23,6 @@ var assigned = rangetable.Assigned("15.0.0")
 
 // IsAssigned reports whether Unicode 15.0 has the character r.
 func IsAssigned(r rune) bool {
-	const firstUnassigned = 0x378
 	return r < firstUnassigned || unicode.Is(assigned, r)
 }
 

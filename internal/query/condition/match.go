@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
@@ -63,7 +64,7 @@ func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(str
 	} else {
 		pattern = text.FoldPattern(pattern, scalar.FoldRune)
 	}
-	re, err := regexp.Compile(flags + pattern)
+	re, err := unicode15.CompileRegexp(flags + pattern)
 	if err != nil {
 		reason := strings.TrimPrefix(err.Error(), "error parsing regexp: ")
 		b.reject(at, "invalid pattern: "+strings.Replace(reason, "`"+flags, "`", 1), "use RE2 syntax")

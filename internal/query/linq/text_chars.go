@@ -199,6 +199,6 @@ func charPredicate(fn func(rune) bool) builtin {
 			s = s[offset:]
 		}
 		r, size := utf8.DecodeRuneInString(s)
-		return boolValue(size > 0 && fn(r))
+		return boolValue(size > 0 && unicode15.MatchRune(fn, r))
 	}}
 }

@@ -132,7 +132,9 @@ var unicodeCategories = strings.Fields(`UppercaseLetter:Lu LowercaseLetter:Ll Ti
 func unicodeCategory(c call) value {
 	r, size := utf8.DecodeRuneInString(c.textArg(0))
 	for i, category := range unicodeCategories {
-		if name, abbreviation, _ := strings.Cut(category, ":"); size > 0 && unicode.Is(unicode.Categories[abbreviation], r) {
+		name, abbreviation, _ := strings.Cut(category, ":")
+		isInCategory := func(r rune) bool { return unicode.Is(unicode.Categories[abbreviation], r) }
+		if size > 0 && unicode15.MatchRune(isInCategory, r) {
 			return enumValue(name, i)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -51,7 +52,7 @@ func compileRegex(f *Field, pattern string) (*regexp.Regexp, error) {
 	if !f.exact {
 		pattern = "(?i)" + text.FoldPattern(pattern, f.foldRune)
 	}
-	re, err := regexp.Compile(pattern)
+	re, err := unicode15.CompileRegexp(pattern)
 	if err != nil {
 		return nil, &QueryError{Field: f.Name, Reason: "invalid pattern: " + err.Error()}
 	}

@@ -3,6 +3,8 @@ package dotnet
 import (
 	"regexp"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/unicode15"
 )
 
 // unicodeClasses gives the character classes that cover all scripts in .NET, but only ASCII in Go.
@@ -31,5 +33,5 @@ func CompileRegex(pattern string) (*regexp.Regexp, error) {
 			b.WriteString("[" + class + "]")
 		}
 	}
-	return regexp.Compile(b.String())
+	return unicode15.CompileRegexp(b.String())
 }
