@@ -27,6 +27,19 @@ forEachClient((client, newStore) => {
     return { details: found.details, content };
   };
 
+  test("deletes several attachments with one operation", { skip: !client.DeleteAttachmentsOperation }, async (t) => {
+    const store = await newStore(t);
+    await save(store, { "users/1": new User({}), "users/2": new User({}) });
+    const [first, second, kept] = [["users/1", "a"], ["users/2", "a"], ["users/2", "b"]];
+    for (const [id, name] of [first, second, kept]) {
+      await store.operations.send(new client.PutAttachmentOperation(id, name, Buffer.from(name), "text/plain"));
+    }
+    const deleted = [first, ["users/1", "missing"], ["users/3", "a"], second];
+    await store.operations.send(new client.DeleteAttachmentsOperation(deleted.map(([documentId, name]) => ({ documentId, name }))));
+    assert.equal((await statistics(store)).countOfAttachments, 1);
+    assert.equal((await getAttachment(store, ...kept)).content.toString(), "b");
+  });
+
   test("stores attachments through a session, and lists them by name", async (t) => {
     const store = await newStore(t);
     const session = store.openSession();

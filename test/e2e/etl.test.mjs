@@ -42,6 +42,24 @@ async function remove(store, id) {
 }
 
 forEachClient((client, newStore) => {
+  // Only the newer client takes the transforms to reset.
+  test("an update resets the transforms that it names", { skip: !client.DeleteAttachmentsOperation }, async (t) => {
+    const url = await startServer(t);
+    const [source, copy] = [await newStore(t, url), await newStore(t, url)];
+    const send = (operation) => source.maintenance.send(operation);
+    const waitForCopy = () => until(t, () => copy.openSession().load("users/1"));
+    await save(source, { "users/1": new User({ name: "Ada" }) });
+    await send(new client.PutConnectionStringOperation(construct(client.RavenConnectionString, { name: "copy", database: copy.database, topologyDiscoveryUrls: [url] })));
+    const transforms = [construct(client.Transformation, { name: "users", collections: ["Users"] })];
+    const etl = construct(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "copy", transforms });
+    const { taskId } = await send(new client.AddEtlOperation(etl));
+    await waitForCopy();
+    await remove(copy, "users/1");
+    await assert.rejects(send(new client.UpdateEtlOperation(taskId, etl, ["orders"])), /transform \\?"orders\\?" does not exist/);
+    await send(new client.UpdateEtlOperation(taskId, etl, ["users"])); // The refused update has left the ID valid.
+    await waitForCopy();
+  });
+
   test("ETL copies documents to another database, with and without a script, and again after a reset", async (t) => {
     const url = await startServer(t);
     const [source, copy] = [await newStore(t, url), await newStore(t, url)];

@@ -29,6 +29,49 @@ forEachClient((client, newStore) => {
       { name: "Eve", address: { city: "Oslo" }, born: { year: 1815 }, age: 32, visits: 5, stuff: [2, 3, 4, 5] });
   });
 
+  test("an operation applies a JSON Patch whole or not at all", { skip: !client.JsonPatchDocumentOperation }, async (t) => {
+    const store = await newStore(t);
+    await save(store, { "users/1": new User({ name: "Ada", stuff: [1] }) });
+    const send = (id, patch) => store.operations.send(new client.JsonPatchDocumentOperation(id, patch));
+    const result = await send("users/1", new client.JsonPatchDocument().replace("/name", "Eve").add("/stuff/-", 2));
+    assert.deepEqual([result.status, result.collection, result.modifiedDocument.stuff], ["Patched", "Users", [1, 2]]);
+    await assert.rejects(send("users/1", new client.JsonPatchDocument().replace("/name", "Joy").test("/stuff/0", 7)));
+    assert.equal((await load(store, "users/1")).name, "Eve");
+    assert.equal((await send("users/2", new client.JsonPatchDocument().add("/name", "Joy"))).status, "DocumentDoesNotExist");
+  });
+
+  // Only the newer client has these options.
+  test("a patch or delete by query waits for indexes on request", { skip: !client.JsonPatchDocumentOperation }, async (t) => {
+    const store = await newStore(t);
+    await save(store, { "users/1": new User({ age: 1 }), "users/2": new User({ age: 2 }) });
+    const index = Object.assign(new client.IndexDefinition(), { name: "Ages", maps: new Set(["from u in docs.Users select new { u.age }"]) });
+    await store.maintenance.send(new client.PutIndexesOperation(index));
+    const run = async (Operation, query, waitForIndexesTimeout) => {
+      const indexPatchOptions = { waitForIndexesTimeout, throwOnTimeoutInWaitForIndexes: true, waitForSpecificIndexes: ["Ages"] };
+      await (await store.operations.send(new Operation(Object.assign(new client.IndexQuery(), { query }), { indexPatchOptions }))).waitForCompletion();
+    };
+    await run(client.PatchByQueryOperation, "from Users update { this.age = 7; }", 60_000);
+    assert.equal(await store.openSession().query({ indexName: "Ages" }).whereEquals("age", 7).count(), 2);
+    await store.maintenance.send(new client.StopIndexingOperation());
+    await assert.rejects(run(client.DeleteByQueryOperation, "from Users", 1), /the documents were changed, but could not verify.*Ages/);
+  });
+
+  test("a session checks the documents that it has only read", { skip: !client.JsonPatchDocumentOperation }, async (t) => {
+    const store = await newStore(t);
+    await save(store, { "users/1": new User({ name: "Ada" }) });
+    const copyName = async (id, beforeSave) => {
+      const session = store.openSession({ optimisticConcurrencyMode: "WritesAndReads" });
+      const copy = new User({ name: (await session.load("users/1")).name });
+      await session.store(copy, id);
+      await beforeSave?.();
+      await session.saveChanges();
+      assert.ok(session.advanced.getChangeVectorFor(copy));
+    };
+    await copyName("users/2");
+    await assert.rejects(copyName("users/3", () => save(store, { "users/1": new User({ name: "Eve" }) })), { name: "ConcurrencyException" });
+    assert.deepEqual([(await load(store, "users/2")).name, await load(store, "users/3")], ["Ada", null]);
+  });
+
   test("a patch refreshes the entity that the session has loaded", async (t) => {
     const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada", age: 30 }) });

@@ -23,6 +23,17 @@ forEachClient((client, newStore) => {
     await session.saveChanges();
   };
 
+  test("counts the revisions of each collection", { skip: !client.GetCollectionRevisionsStatisticsOperation }, async (t) => {
+    const store = await newStore(t);
+    const count = () => store.maintenance.send(new client.GetCollectionRevisionsStatisticsOperation());
+    assert.deepEqual(await count(), { countOfRevisions: 0, collections: {} });
+    await configureRevisions(store, {});
+    for (const name of ["Ada", "Eve"]) await writeName(store, "users/1", name);
+    await writeName(store, "users/2", "Joy");
+    await save(store, { "others/1": { name: "without revisions" } });
+    assert.deepEqual(await count(), { countOfRevisions: 3, collections: { Users: 3 } });
+  });
+
   test("keeps a revision for each write", async (t) => {
     const store = await newStore(t);
     await configureRevisions(store, { minimumRevisionsToKeep: 10 });
@@ -103,6 +114,21 @@ forEachClient((client, newStore) => {
     const unsaved = store.openSession();
     unsaved.advanced.revisions.forceRevisionCreationFor("users/404");
     await assert.rejects(unsaved.saveChanges(), /Can't force revision creation - the document was not saved on the server yet/);
+  });
+
+  test("deletes forced revisions only on request", { skip: !client.DeleteRevisionsOperation }, async (t) => {
+    const store = await newStore(t);
+    await writeName(store, "users/1", "forced");
+    const session = store.openSession();
+    session.advanced.revisions.forceRevisionCreationFor("users/1");
+    await session.saveChanges();
+    await configureRevisions(store, {});
+    await writeName(store, "users/1", "regular");
+    const names = async () => (await store.openSession().advanced.revisions.getFor("users/1")).map((r) => r.name);
+    await store.maintenance.send(new client.DeleteRevisionsOperation("users/1"));
+    assert.deepEqual(await names(), ["forced"]);
+    await store.maintenance.send(new client.DeleteRevisionsOperation("users/1", true));
+    assert.deepEqual(await names(), []);
   });
 
   test("includes revisions that a document references", async (t) => {

@@ -65,6 +65,7 @@ func writeSamples() []writeSample {
 	return []writeSample{
 		{"PUT /docs", "?id=items/2", itemDoc},
 		{"PATCH /docs", "?id=items/1", `{"Patch":{"Script":"this.N++"}}`},
+		{"PATCH /json-patch", "?id=items/1", `{"Operations":[{"op":"add","path":"/Patched","value":true}]}`},
 		{"DELETE /docs", "?id=items/2", ""},
 		// A repeated delete changes nothing, but must still wait for the majority, which may lack
 		// the first delete.
@@ -75,6 +76,8 @@ func writeSamples() []writeSample {
 		{"POST /bulk_insert", "", `[` + putItem + `]`},
 		{"PUT /attachments", "?id=items/1&name=note", "text"},
 		{"DELETE /attachments", "?id=items/1&name=note", ""},
+		{"PUT /attachments", "?id=items/1&name=photo", "image"},
+		{"DELETE /attachments/bulk", "", `{"Attachments":[{"DocumentId":"items/1","Name":"photo"}]}`},
 		{"POST /counters", "", `{"Documents":[{"DocumentId":"items/1","Operations":[{"Type":"Increment","CounterName":"c","Delta":1}]}]}`},
 		{"POST /timeseries", "?docId=items/1", `{"Name":"s","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1]}]}`},
 		{"GET /hilo/next", "?tag=items", ""},

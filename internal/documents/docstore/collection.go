@@ -2,8 +2,10 @@ package docstore
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -60,6 +62,30 @@ func (s *Store) Collections(tx storage.Tx) ([]CollectionStats, error) {
 		})
 	}
 	return list, c.Err()
+}
+
+// RevisionCounts returns the number of revisions in each collection that has any. A collection that
+// has neither documents nor tombstones is named in lower case.
+func (s *Store) RevisionCounts(tx storage.Tx) (map[string]int64, error) {
+	collections, err := s.Collections(tx)
+	if err != nil {
+		return nil, err
+	}
+	names := make(map[string]string, len(collections))
+	for _, c := range collections {
+		names[string(docrow.AppendFolded(nil, c.Name))] = c.Name
+	}
+	keys, err := s.revisions.Collections(tx)
+	if err != nil {
+		return nil, err
+	}
+	counts := make(map[string]int64, len(keys))
+	for _, key := range keys {
+		if counts[cmp.Or(names[key], key)], _, err = s.revisions.Stats(tx, key); err != nil {
+			return nil, err
+		}
+	}
+	return counts, nil
 }
 
 // CollectionState returns the number of documents in a collection and the etag of the last one

@@ -44,7 +44,7 @@ var recordParts = []string{
 	"OlapEtls", "ElasticSearchConnectionStrings", "ElasticSearchEtls", "PostgreSqlIntegration", "QueueConnectionStrings",
 	"QueueEtl", "IndexesHistory", "Refresh",
 	"QueueSinks", "DataArchival", "RemoteAttachments", "SchemaValidation", "SnowflakeConnectionStrings",
-	"SnowflakeEtls", "AiConnectionStrings", "EmbeddingsGenerations", "GenAiEtls", "AiAgents", kindNone,
+	"SnowflakeEtls", "AiConnectionStrings", "EmbeddingsGenerations", "GenAiEtls", "AiAgents", "CdcSinks", kindNone,
 }
 
 // defaultRecordPartCount is the number of leading recordParts, up to "Refresh", that clients send

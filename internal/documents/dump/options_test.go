@@ -31,14 +31,14 @@ func TestOptions_DefaultsMatchClients(t *testing.T) {
 }
 
 func TestOptions_AllPropertiesRoundTrip(t *testing.T) {
-	const text = `{"OperateOnTypes":"Documents,Tombstones","OperateOnDatabaseRecordType":["Client"],"MaxStepsForTransformScript":5,` +
+	const text = `{"OperateOnTypes":"Documents,Tombstones","OperateOnDatabaseRecordType":["Client","CdcSinks"],"MaxStepsForTransformScript":5,` +
 		`"IncludeExpired":false,"Collections":["Users","it\"s"],"IncludeArtificial":true,"IncludeArchived":false,"RemoveAnalyzers":true,` +
 		`"SkipRevisionCreation":true,"SkipCorruptedData":true,"TransformScript":"throw 'skip'","EncryptionKey":"aGk=",` +
 		`"CompressionAlgorithm":"Zstd","MaxReadOpsPerSecond":7}`
 	got, err := dump.ParseOptions([]byte(text))
 	check(t, err)
 	want := dump.Options{
-		OperateOnTypes: dump.KindsOf(dump.Tombstones, dump.Documents), OperateOnDatabaseRecordType: []string{"Client"},
+		OperateOnTypes: dump.KindsOf(dump.Tombstones, dump.Documents), OperateOnDatabaseRecordType: []string{"Client", "CdcSinks"},
 		MaxStepsForTransformScript: 5, Collections: []string{"Users", `it"s`}, IncludeArtificial: true, RemoveAnalyzers: true,
 		SkipRevisionCreation: true, SkipCorruptedData: true, TransformScript: "throw 'skip'", EncryptionKey: "aGk=",
 		CompressionAlgorithm: dump.Zstd, MaxReadOpsPerSecond: 7,

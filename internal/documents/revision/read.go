@@ -70,6 +70,19 @@ func (s *Store) Stats(tx storage.Tx, collection string) (count, sizeBytes int64,
 	return int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:])), nil
 }
 
+// Collections returns the lower-case names of the collections that have revisions, in order.
+func (s *Store) Collections(tx storage.Tx) (names []string, _ error) {
+	tree, ok := tx.Tree(collectionsTree)
+	if !ok {
+		return nil, nil
+	}
+	c := tree.Cursor()
+	for ok := c.First(); ok; ok = c.Next() {
+		names = append(names, string(c.Key()))
+	}
+	return names, c.Err()
+}
+
 // ByVector returns the revision with the given change vector, or with an alias of it. Of a pair, it
 // returns the put revision.
 func (s *Store) ByVector(tx storage.Tx, changeVector string) (docrow.Document, bool, error) {

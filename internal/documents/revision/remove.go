@@ -182,6 +182,7 @@ func (r *remover) removeUnconfigured(enforce *EnforceOptions) error {
 type Filter struct {
 	From, To      time.Time // the range of last-modified times, both inclusive
 	ChangeVectors []string  // if not nil, only revisions with one of these change vectors
+	KeepsForced   bool      // skip the revisions that were created on request
 }
 
 // Delete removes the revisions of a document that match filter, and returns their number.
@@ -198,6 +199,8 @@ func (s *Store) Delete(tx *storage.WriteTx, id string, filter Filter, opts Remov
 			vector := row.Field(docrow.FieldVector)
 			switch {
 			case at.Before(filter.From) || at.After(filter.To):
+				return false, nil
+			case filter.KeepsForced && flagsOf(row)&docrow.Forced != 0:
 				return false, nil
 			case filter.ChangeVectors == nil || selected[string(vector)]:
 				return true, nil

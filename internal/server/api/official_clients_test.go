@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// testdata/node_client_routes.txt lists the requests that the npm package ravendb 5.4.3 and 7.2.6
+// testdata/node_client_routes.txt lists the requests that the npm package ravendb 5.4.3 and 7.2.10
 // can send: those of its createRequest methods, and the WebSocket for changes.
 func TestNodeClientRoutes_ExistOrNameDocumentedFeature(t *testing.T) {
 	t.Parallel()

@@ -133,23 +133,35 @@ func runETL(ctx context.Context, bound boundTask, handle *job.Task) error {
 }
 
 func seekETL(bound boundTask, position, from string) (string, error) {
-	return bound.resetPosition(position, "", from)
+	return bound.resetPosition(position, []string{""}, from)
 }
 
 // resetPosition returns position with one transform reset to the given starting point, which may
 // have any form that job.FeedStartingPoint accepts, such as "beginning" or "now". The empty
 // transform name means all transforms.
-func (bound boundTask) resetPosition(position, transform, from string) (string, error) {
-	definition, err := etl.ParseDefinition(bound.def)
-	if err != nil {
-		return "", err
-	}
-	transforms, err := definition.Select(transform)
+func (bound boundTask) resetPosition(position string, names []string, from string) (string, error) {
+	transforms, err := selectTransforms(bound.def, names)
 	if err != nil {
 		return "", err
 	}
 	progress, err := etl.ParseProgress(position).Reset(bound.replica.DB, transforms, job.FeedStartingPoint(from))
 	return progress.String(), err
+}
+
+// selectTransforms returns the transforms of a task that have the given names. The empty name selects all.
+func selectTransforms(task state.OngoingTask, names []string) (transforms []etldef.Transform, _ error) {
+	definition, err := etl.ParseDefinition(task)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		selected, err := definition.Select(name)
+		if err != nil {
+			return nil, err
+		}
+		transforms = append(transforms, selected...)
+	}
+	return transforms, nil
 }
 
 // FeedTasks returns the transforms of all ETL tasks of d at their saved positions, for the
@@ -169,8 +181,9 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 
 // PutETLOptions holds the parameters of PutETL.
 type PutETLOptions struct {
-	ID        uint64 // the ID of the task to replace, or 0 for a new task
-	RequestID string // see Change.RequestID
+	ID        uint64   // the ID of the task to replace, or 0 for a new task
+	RequestID string   // see Change.RequestID
+	Reset     []string // the transforms that start again from the beginning
 	// OnUndeclaredTarget, if set, makes PutETL accept a script that loads to a table or index which
 	// the definition does not list, and receives the error that the task will report. That applies
 	// only to a task without progress: a task that cannot be compiled retains no tombstones, so its
@@ -197,7 +210,29 @@ func (s *Service) PutETL(ctx context.Context, database string, o PutETLOptions, 
 			change.Disabled = false
 		}
 	}
+	if len(o.Reset) > 0 {
+		return s.putAndResetETL(ctx, d, change, o.Reset)
+	}
 	return s.Put(ctx, database, change)
+}
+
+// putAndResetETL puts a task, and then restarts the given transforms. It changes nothing unless the new
+// definition has them all.
+func (s *Service) putAndResetETL(ctx context.Context, d *state.Database, change Change, transforms []string) (taskconfig.Result, error) {
+	draft := state.OngoingTask{Kind: change.Kind, Name: change.Name, Definition: change.Definition}
+	if _, err := selectTransforms(draft, transforms); err != nil {
+		return taskconfig.Result{}, err
+	}
+	result, err := s.Put(ctx, d.Name, change)
+	if err != nil {
+		return result, err
+	}
+	requestID := change.RequestID
+	if requestID != "" {
+		requestID += "/reset"
+	}
+	_, err = s.ResetETL(ctx, requestID, d.Name, result.Name, transforms, "")
+	return result, err
 }
 
 func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*state.Database, Change, error) {
@@ -213,17 +248,17 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	return d, change, err
 }
 
-// ResetETL restarts a transform of a task at the given starting point, which may have any form that
+// ResetETL restarts transforms of a task at the given starting point, which may have any form that
 // job.FeedStartingPoint accepts, such as "beginning" or "now". The empty transform name means all
 // transforms. The error is of kind fault.NotFound, is a *feed.StartError, or comes from FindETL or
 // Node.Propose.
-func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
+func (s *Service) ResetETL(ctx context.Context, requestID, database, name string, transforms []string, from string) (cluster.Result, error) {
 	bound, err := s.bindETL(ctx, database, name)
 	if err != nil {
 		return cluster.Result{}, err
 	}
 	status := bound.replica.Jobs.Status(s.cluster.State(), bound.record, bound.def.Task())
-	position, err := bound.resetPosition(status.Progress.Position, transform, from)
+	position, err := bound.resetPosition(status.Progress.Position, transforms, from)
 	if err != nil {
 		return cluster.Result{}, err
 	}

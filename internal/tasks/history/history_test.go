@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -360,7 +361,7 @@ func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
 	})
 	checkEnforce := func(e revision.EnforceOptions, wantRemoved, wantUserRevisions, wantOrderRevisions int64) {
 		t.Helper()
-		progress, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
+		progress, err := history.Enforce(context.Background(), m.DB.DB, history.EnforceOptions{EnforceOptions: e}, func(history.RemoveProgress) {})
 		if err != nil || progress.Revisions != wantRemoved || m.revisionCount("users/1") != wantUserRevisions || m.revisionCount("orders/1") != wantOrderRevisions {
 			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", progress, err, m.revisionCount("users/1"), m.revisionCount("orders/1"))
 		}
@@ -384,4 +385,19 @@ func TestDelete_RemovesRevisionsInTimeRange(t *testing.T) {
 	if n != 1800 || err != nil || m.revisionCount("users/1") != 200 {
 		t.Errorf("Delete() = %d, %v, leaving %d revisions; want 1800 removed and 200 left", n, err, m.revisionCount("users/1"))
 	}
+}
+
+func TestEnforce_LimitsItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		defer m.MustClose()
+		for n := range 6 {
+			m.put(fmt.Sprint("users/", n), `{"@metadata":{"@collection":"Users"}}`)
+		}
+		start := time.Now()
+		progress, err := history.Enforce(t.Context(), m.DB.DB, history.EnforceOptions{DocumentsPerSecond: 2}, func(history.RemoveProgress) {})
+		if took := time.Since(start).Round(time.Second); err != nil || progress.Documents != 6 || took != 2*time.Second {
+			t.Errorf("got %+v and %v after %v, want 6 documents in three batches, a second apart", progress, err, took)
+		}
+	})
 }

@@ -2,7 +2,9 @@ package history
 
 import (
 	"context"
+	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -11,19 +13,35 @@ import (
 // RemoveProgress counts the documents processed and the revisions removed so far.
 type RemoveProgress struct{ Documents, Revisions int64 }
 
+// EnforceOptions are the options of Enforce.
+type EnforceOptions struct {
+	revision.EnforceOptions
+	DocumentsPerSecond int // 0 means no limit
+}
+
 // Enforce removes all revisions that the configuration does not keep. Otherwise that happens only
 // when a document is written, so documents that no longer change would keep theirs. Enforce also
 // removes the revisions of collections that have no configuration, except for explicitly created
 // revisions, which are removed only if options.IncludeForced is set. It ignores options.Limit, and
 // calls report after each batch of documents.
-func Enforce(ctx context.Context, db *database.DB, options revision.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
+func Enforce(ctx context.Context, db *database.DB, options EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
 	var progress RemoveProgress
+	batchSize, pause := removeBatchMax, time.Duration(0)
+	if rate := options.DocumentsPerSecond; rate > 0 {
+		batchSize = min(batchSize, rate)
+		pause = time.Duration(batchSize) * time.Second / time.Duration(rate)
+	}
 	for last := ""; ; {
-		ids, err := nextIDsWithRevisions(db, last)
+		ids, err := nextIDsWithRevisions(db, last, batchSize)
 		if err != nil || len(ids) == 0 {
 			return progress, err
 		}
-		n, err := removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &options, Limit: removeBatchMax})
+		if last != "" && pause > 0 {
+			if err := retry.Sleep(ctx, pause); err != nil {
+				return progress, err
+			}
+		}
+		n, err := removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &options.EnforceOptions, Limit: removeBatchMax})
 		progress.Revisions += n
 		if err != nil {
 			return progress, err
@@ -35,13 +53,13 @@ func Enforce(ctx context.Context, db *database.DB, options revision.EnforceOptio
 }
 
 // nextIDsWithRevisions returns the IDs of the next batch of documents with revisions.
-func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err error) {
+func nextIDsWithRevisions(db *database.DB, after string, limit int) (ids []string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for id, err := range db.Store().Revisions().IDs(tx, after) {
 			if err != nil {
 				return err
 			}
-			if ids = append(ids, id); len(ids) == removeBatchMax {
+			if ids = append(ids, id); len(ids) == limit {
 				return nil
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -41,6 +42,26 @@ func (h *handler) postAttachments(r *web.Request) error {
 		return sendConcatenatedAttachments(r, refs, found)
 	}
 	return sendMultipartAttachments(r, refs, found)
+}
+
+// deleteAttachments deletes several attachments in one transaction.
+func (h *handler) deleteAttachments(r *web.Request) error {
+	refs, err := readAttachmentRefs(r)
+	if err != nil {
+		return err
+	}
+	batch := &database.Batch{Commands: make([]database.Command, len(refs))}
+	for i, ref := range refs {
+		if ref.isRevision {
+			return &web.UnsupportedError{What: "deleting an attachment of a revision", Hint: "delete the revision"}
+		}
+		batch.Commands[i] = &database.DeleteAttachment{DocumentID: ref.id, Name: ref.name}
+	}
+	if err := r.DB.Do(r.HTTP.Context(), batch); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
 }
 
 // sendConcatenatedAttachments responds in the format of the official clients: a JSON object with

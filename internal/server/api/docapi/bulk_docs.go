@@ -36,6 +36,9 @@ type bulkRequest struct {
 	// that ID. A later AttachmentPUT that uses the same ID refers to that put's document.
 	generatedPuts map[string]*database.Put
 
+	// reads is the property ReadSet, with the documents of all BatchTrackChanges commands.
+	reads database.ReadSet
+
 	form *web.MultipartReader // positioned after the commands; nil if the body is plain JSON
 	// where readContents stores the content of each AttachmentPUT, in the order of the form's parts
 	contents []*bundle.Content
@@ -67,6 +70,7 @@ func newBulkKinds() []bulkKind {
 		{"AttachmentCOPY", (*bulkRequest).decodeCopyAttachment},
 		{"AttachmentMOVE", (*bulkRequest).decodeMoveAttachment},
 		{"Counters", (*bulkRequest).decodeCounters},
+		{"BatchTrackChanges", (*bulkRequest).decodeTrackedReads},
 	}
 }
 
@@ -116,6 +120,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 		}
 		return wait.await(r, nil)
 	}
+	b.reads = readSet
 	commands, err := b.decodeCommands(body)
 	if err != nil {
 		return err
@@ -126,7 +131,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err := b.readContents(); err != nil {
 		return err
 	}
-	if err := b.run(commands, readSet, hasReadSet, &wait); err != nil {
+	if err := b.run(commands, hasReadSet, &wait); err != nil {
 		return err
 	}
 	// Release the buffers only on success. After an error, such as a client disconnect, the write
@@ -144,7 +149,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 // If the request has a write ID, the response is stored in a receipt and sent from there. For a
 // retry, the commands do not run again, so the collections that they wrote are unknown, and run
 // waits as if they had written to all collections.
-func (b *bulkRequest) run(commands bulkCommands, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
+func (b *bulkRequest) run(commands bulkCommands, hasReadSet bool, wait *batchWait) error {
 	r := b.r
 	idempotency, err := readIdempotency(r, func(stored *web.Response) {
 		_ = writeBatchResults(stored, commands) // Only sending can fail.
@@ -152,7 +157,7 @@ func (b *bulkRequest) run(commands bulkCommands, readSet database.ReadSet, hasRe
 	if err != nil {
 		return err
 	}
-	batch := database.Batch{Reads: readSet, Idempotency: idempotency, Commands: commands.list}
+	batch := database.Batch{Reads: b.reads, Idempotency: idempotency, Commands: commands.list}
 	if err := reserveResults(r, batch.Commands, true); err != nil {
 		return err
 	}

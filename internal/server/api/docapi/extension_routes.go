@@ -49,6 +49,13 @@ func (h *handler) attachmentRoutes() []web.Route {
 			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string, ...}[], AttachmentType?: 'Document' | 'Revision' | null}"},
 			Responses: []string{"200 multipart/form-data", "200 application/octet-stream"},
 		},
+		{
+			Method: "DELETE", Path: "/databases/{db}/attachments/bulk", Permission: access.WriteDatabase,
+			Handler:   h.deleteAttachments,
+			Summary:   "Deletes several attachments in one transaction.",
+			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string}[]}"},
+			Responses: []string{"204"},
+		},
 	})
 }
 

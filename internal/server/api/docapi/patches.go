@@ -75,6 +75,29 @@ func (h *handler) patchDocument(r *web.Request) error {
 	return nil
 }
 
+// patchWithOperations applies the JSON Patch in the body to one document. Unlike patchDocument, it gives
+// a missing document the status 200 for all clients, because this operation reads the body of no other.
+func (h *handler) patchWithOperations(r *web.Request) error {
+	id, err := requiredID(r)
+	if err != nil {
+		return err
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	cmd := database.Patch{In: patch.Request{ID: id, Expected: readPrecondition(r), Show: patch.Show{Modified: true}}}
+	if err := readJSONPatch(body, &cmd.In.Change); err != nil {
+		return err
+	}
+	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
+		return err
+	}
+	r.Str(`{"Status":`)
+	render.PatchResponse(r.Response, &cmd.Out, false)
+	return nil
+}
+
 // readPatch reads a patch from v, a request body or a batch command, into p. The patch is either
 // the script in the property Patch, with an optional script PatchIfMissing for a document that does
 // not exist, or else a JSON Patch. For a script, readPatch also sets p.Values, through which the

@@ -33,15 +33,41 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 	if reads.Collections, err = web.StringsField(v, "Collections"); err != nil {
 		return reads, true, err
 	}
-	if n := len(reads.Documents) + len(reads.Prefixes) + len(reads.Collections); n > database.ReadSetMax {
-		return reads, true, &web.InvalidError{
-			What: "the length of ReadSet", Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax),
-		}
+	if err := checkReadSetLength("ReadSet", &reads); err != nil {
+		return reads, true, err
 	}
 	if len(reads.Prefixes)+len(reads.Collections) > 0 {
 		reads.Since, err = decodeStateEtag(r, v)
 	}
 	return reads, true, err
+}
+
+func checkReadSetLength(property string, reads *database.ReadSet) error {
+	if n := len(reads.Documents) + len(reads.Prefixes) + len(reads.Collections); n > database.ReadSetMax {
+		return &web.InvalidError{
+			What: "the length of " + property, Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax),
+		}
+	}
+	return nil
+}
+
+// decodeTrackedReads decodes a BatchTrackChanges, which is how the official clients send a read set. It
+// adds the documents to that of the batch, so they are checked before any command runs.
+func (b *bulkRequest) decodeTrackedReads(v jsondoc.Value) (bulkCommand, error) {
+	tracked, ok := v.Field("TrackedEntities")
+	if !ok || tracked.Kind() != jsondoc.Object {
+		return bulkCommand{}, &web.InvalidError{What: "property TrackedEntities", Want: "an object that maps document IDs to change vectors"}
+	}
+	for id, vector := range tracked.Fields() {
+		if id == "" || vector.Kind() != jsondoc.String {
+			return bulkCommand{}, web.FieldError("TrackedEntities", vector, "a change vector for each document ID")
+		}
+		b.reads.Documents = append(b.reads.Documents, database.ReadDocument{ID: id, Seen: expectedFromChangeVector(vector.Str(), true)})
+		if err := checkReadSetLength("TrackedEntities", &b.reads); err != nil {
+			return bulkCommand{}, err
+		}
+	}
+	return bulkCommand{&database.Batch{}, func(r *web.Response) { r.Str(`{"Type":"BatchTrackChanges"}`) }}, nil
 }
 
 // checkSnapshotWrite rejects a write that names a snapshot but has no read set: the client would

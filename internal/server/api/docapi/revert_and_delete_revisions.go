@@ -95,7 +95,13 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var opts revision.EnforceOptions
+	if f, ok := body.Field("ContinuationParameters"); ok && !f.IsNull() {
+		return &web.UnsupportedError{What: "ContinuationParameters", Hint: "start again: what is already enforced is only scanned"}
+	}
+	var opts history.EnforceOptions
+	if opts.DocumentsPerSecond, err = web.IntField(body, "MaxOpsPerSecond", 0); err != nil {
+		return err
+	}
 	if opts.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
@@ -113,7 +119,8 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 }
 
 // deleteRevisions deletes revisions of the documents listed in the body: all of them, those in a
-// time range, or those with the given change vectors.
+// time range, or those with the given change vectors. It keeps those that were created on request only
+// if the property RemoveForceCreatedRevisions is present and false.
 func (h *handler) deleteRevisions(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -135,6 +142,13 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	}
 	if filter.To, err = dateField(body, "To", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)); err != nil {
 		return err
+	}
+	removesForced, err := web.BoolField(body, "RemoveForceCreatedRevisions")
+	if err != nil {
+		return err
+	}
+	if f, ok := body.Field("RemoveForceCreatedRevisions"); ok && !f.IsNull() {
+		filter.KeepsForced = !removesForced
 	}
 	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, filter)
 	if err == nil {

@@ -27,6 +27,7 @@ func TestRevisions_RevertDocumentsAndDeleteRevisions(t *testing.T) {
 	} {
 		n.Want(http.StatusAccepted, "POST", path, body).WantField(t, "A", "OperationNodeTag")
 	}
+	n.Want(http.StatusNotImplemented, "POST", db+"/admin/revisions/config/enforce", `{"ContinuationParameters":{"EtagBarriers":{"db1":1}}}`)
 	byVector := fmt.Sprintf(`{"DocumentIds":["b","a"],"RevisionsChangeVectors":["A:99-x",%q]}`, first)
 	n.Want(http.StatusOK, "DELETE", db+"/admin/revisions", byVector).WantField(t, 1.0, "TotalDeletes")
 	n.Want(http.StatusNotFound, "GET", db+"/revisions?changeVector="+percentEncodeAll(first), "")

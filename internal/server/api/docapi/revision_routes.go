@@ -40,6 +40,12 @@ func (h *handler) revisionRoutes() []web.Route {
 			Responses: []string{"200 {RevisionsCount: int}"},
 		},
 		{
+			Method: "GET", Path: "/databases/{db}/revisions/collections/stats", Permission: access.ReadDatabase,
+			Handler:   h.getRevisionCounts,
+			Summary:   "Counts the revisions in each collection.",
+			Responses: []string{"200 {CountOfRevisions: int, Collections: {[name]: int}}"},
+		},
+		{
 			Method: "GET", Path: "/databases/{db}/revisions/config", Permission: access.ReadDatabase,
 			Handler:   h.getRevisionsConfiguration,
 			Summary:   "Returns the revisions configuration.",
@@ -57,14 +63,15 @@ func (h *handler) revisionRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/revisions/config/enforce", Permission: access.AdminDatabase,
 			Handler:   h.postEnforceRevisions,
 			Summary:   "Starts an operation that enforces the revisions configuration on existing revisions.",
-			Bodies:    []string{"{IncludeForceCreated?: bool | null, Collections?: string[] | null}"},
+			Bodies:    []string{"{IncludeForceCreated?: bool | null, Collections?: string[] | null, MaxOpsPerSecond?: int | null}"},
 			Responses: []string{"202 Begun"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/revisions", Permission: access.AdminDatabase,
-			Handler:   h.deleteRevisions,
-			Summary:   "Deletes revisions of one or more documents.",
-			Bodies:    []string{"{DocumentIds: string[], RevisionsChangeVectors?: string[] | null, From?: time | null, To?: time | null}"},
+			Handler: h.deleteRevisions,
+			Summary: "Deletes revisions of one or more documents.",
+			Bodies: []string{`{DocumentIds: string[], RevisionsChangeVectors?: string[] | null, From?: time | null, To?: time | null,
+				RemoveForceCreatedRevisions?: bool | null}`},
 			Responses: []string{"200 {TotalDeletes: int}"},
 		},
 		{

@@ -149,6 +149,24 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 	})
 }
 
+// getRevisionCounts returns the number of revisions in each collection that has any.
+func (h *handler) getRevisionCounts(r *web.Request) error {
+	return r.View(func(tx *storage.ReadTx) error {
+		counts, err := r.DB.Store().RevisionCounts(tx)
+		if err != nil {
+			return err
+		}
+		var total int64
+		for _, n := range counts {
+			total += n
+		}
+		return r.JSON(struct {
+			CountOfRevisions int64
+			Collections      map[string]int64
+		}{total, counts})
+	})
+}
+
 // writeRevisions writes a response body that lists the loaded revisions, with null for a missing
 // one.
 func writeRevisions(r *web.Request, loaded []render.LoadedDocument, metadataOnly bool) error {

@@ -212,6 +212,15 @@ func (h *handler) documentRoutes() []web.Route {
 			Responses: []string{"200 Patched", "304", "404 Patched"},
 		},
 		{
+			Method: "PATCH", Path: "/databases/{db}/json-patch", Permission: access.WriteDatabase,
+			Handler:   h.patchWithOperations,
+			Summary:   "Patches a document with JSON Patch (RFC 6902), as the official clients request it.",
+			Query:     []openapi.Param{idParam},
+			Headers:   []string{"If-Match"},
+			Bodies:    []string{"JsonPatch"},
+			Responses: []string{"200 Patched"},
+		},
+		{
 			Method: "POST", Path: "/databases/{db}/bulk_docs", Permission: access.WriteDatabase,
 			Handler: h.postBulkDocs,
 			Summary: "Runs a batch of commands in one transaction.",

@@ -25,6 +25,18 @@ type logConfiguration struct {
 	RetentionTime string
 	RetentionSize *int64
 	Compress      bool
+	Logs          logLevels
+}
+
+// logLevels repeats the two modes in the form that the clients of RavenDB 7 read.
+type logLevels struct{ CurrentMinLevel, MinLevel string }
+
+// levelsByMode gives the name that those clients have for the level of each mode.
+var levelsByMode = map[string]string{"None": "Error", "Operations": "Warn", "Information": "Info"}
+
+// modesByLevel gives the mode that comes closest to each of their levels.
+var modesByLevel = map[string]string{
+	"Trace": "Information", "Debug": "Information", "Info": "Information", "Warn": "Operations", "Error": "None", "Fatal": "None", "Off": "None",
 }
 
 // getLogConfiguration returns the log configuration. CurrentMode is the most verbose mode whose
@@ -41,6 +53,7 @@ func (h *handler) getLogConfiguration(r *web.Request) error {
 		}
 	}
 	c.Mode, c.UseUtcTime = h.server.Config().Logs.Mode.String(), true
+	c.Logs = logLevels{CurrentMinLevel: levelsByMode[c.CurrentMode], MinLevel: levelsByMode[c.Mode]}
 	if c.RetentionTime == "" {
 		c.RetentionTime = "3.00:00:00"
 	}
@@ -55,12 +68,25 @@ func (h *handler) postLogConfiguration(r *web.Request) error {
 		RetentionSize *int64
 		Compress      bool
 		Persist       bool
+		Logs          *struct {
+			MinLevel string
+			Filters  []struct{}
+		}
+		AdminLogs, MicrosoftLogs *struct{}
 	}
 	if err := r.DecodeBody(&request, "an object with Mode"); err != nil {
 		return err
 	}
 	if request.Persist {
 		return &web.UnsupportedError{What: "Persist", Hint: "set Logs.Mode in the settings to keep it"}
+	}
+	if request.Mode == "" && (request.AdminLogs != nil || request.MicrosoftLogs != nil || request.Logs != nil && len(request.Logs.Filters) > 0) {
+		return &web.UnsupportedError{What: "filtering logs, or configuring AdminLogs or MicrosoftLogs", Hint: "set only Logs.MinLevel"}
+	}
+	if request.Mode == "" && request.Logs != nil {
+		if request.Mode = modesByLevel[request.Logs.MinLevel]; request.Mode == "" {
+			return &web.InvalidError{What: "property MinLevel", Value: request.Logs.MinLevel, Want: "Info, Warn or Error"}
+		}
 	}
 	level, ok := logbuffer.ParseMode(request.Mode)
 	if !ok {

@@ -75,6 +75,12 @@ func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 	resp.WantField(t, true, "Compress")
 	n.Want(http.StatusBadRequest, "POST", configPath, `{"Mode":"Loud"}`).WantError(t, "BadRequestException", "None, Operations or Information")
 	n.Want(http.StatusNotImplemented, "POST", configPath, `{"Mode":"None","Persist":true}`)
+	n.Want(http.StatusNotImplemented, "POST", configPath, `{"Logs":{"MinLevel":"Warn","Filters":[{"Action":"Ignore"}]}}`)
+	n.Want(http.StatusBadRequest, "POST", configPath, `{"Logs":{"MinLevel":"Loud"}}`)
+	for _, level := range []string{"Error", "Warn", "Info"} {
+		n.Want(http.StatusNoContent, "POST", configPath, `{"Logs":{"MinLevel":"`+level+`"}}`)
+		n.Want(http.StatusOK, "GET", configPath, "").WantField(t, level, "Logs", "CurrentMinLevel")
+	}
 
 	nextMessage := n.OpenSocket("/admin/logs/watch")
 	n.Log.Info("something happens", "db", "db1")

@@ -148,7 +148,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.getLogConfiguration,
 			Summary: "Returns the log configuration.",
 			Responses: []string{
-				"200 {CurrentMode: LogMode, Mode: LogMode, Path: string, UseUtcTime: bool, RetentionTime: string, RetentionSize: int | null, Compress: bool}",
+				"200 {CurrentMode: LogMode, Mode: LogMode, Path: string, UseUtcTime: bool, RetentionTime: string, RetentionSize: int | null, Compress: bool, " +
+					"Logs: {CurrentMinLevel: string, MinLevel: string}}",
 			},
 		},
 		{
@@ -156,7 +157,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.postLogConfiguration,
 			Summary: "Changes the log configuration until the server restarts.",
 			Bodies: []string{
-				"{Mode: LogMode, RetentionTime?: string | null, RetentionSize?: int | null, Compress?: bool, Persist?: bool}",
+				"{Mode?: LogMode, Logs?: {MinLevel: string}, RetentionTime?: string | null, RetentionSize?: int | null, Compress?: bool, Persist?: bool}",
 			},
 			Responses: []string{"204"},
 		},

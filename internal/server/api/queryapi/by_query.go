@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/indexwait"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -176,6 +177,12 @@ func (h *handler) startByQuery(r *web.Request, change *executor.BulkOperation, k
 			return err
 		}
 	}
+	wait, err := indexwait.Read(r, indexwait.Dialect{
+		FailParam: "throwOnTimeoutInWaitForIndexes", IndexParam: "waitForSpecificIndexes", Outcome: "the documents were changed",
+	})
+	if err != nil {
+		return err
+	}
 	if err := change.CheckHints(r.HTTP.Context()); err != nil {
 		return err
 	}
@@ -189,6 +196,9 @@ func (h *handler) startByQuery(r *web.Request, change *executor.BulkOperation, k
 			return nil, &staleError{stale}
 		}
 		if err != nil {
+			return nil, err
+		}
+		if err := wait.Await(ctx, nil); err != nil {
 			return nil, err
 		}
 		result.Total, result.Hints = total, change.Hints

@@ -92,9 +92,6 @@ func (h *handler) diagnosticRoutes() []web.Route {
 
 // queryRoutes returns the routes that run queries, stream their results, and patch or delete by
 // query. A "!" after the name of a parameter marks it as required (see openapi.Param).
-//
-// Two routes share the four parameters in byQueryParams. The slice expression [:4:4] limits the
-// capacity, so that appending a parameter for one of these routes makes a copy.
 func (h *handler) queryRoutes() []web.Route {
 	queryParam := openapi.Param{"query!", "string", "the query"}
 	parametersParam := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
@@ -117,6 +114,9 @@ func (h *handler) queryRoutes() []web.Route {
 		{"allowStale", "bool", "accept stale results"},
 		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
 		{"maxOpsPerSec", "int", "maximum number of documents per second"},
+		{"waitForIndexesTimeout", "span", "how long the operation waits for the indexes to process its changes"},
+		{"throwOnTimeoutInWaitForIndexes", "bool = true", "fail if that wait times out"},
+		{"waitForSpecificIndexes", "string[]", "which indexes to wait for, instead of all"},
 		{"details", "bool", "include details for each document in the result"},
 		{"test", "bool", "change nothing, and respond like queries/test"},
 	}
@@ -154,7 +154,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
 			Handler:   withTestParam(h.patchByQuery, h.dryRunPatchByQuery),
 			Summary:   "Starts an operation that patches all documents matching a query.",
-			Query:     append(byQueryParams[:5:5], ignoreMaxSteps),
+			Query:     append(slices.Clip(byQueryParams), ignoreMaxSteps),
 			Bodies:    []string{"{Query: Query}"},
 			Responses: []string{"202 Begun", testedPatch},
 		},

@@ -30,6 +30,7 @@ type certificateRequest struct {
 	Permissions                          map[string]access.Level
 	Certificate                          []byte
 	TwoFactorAuthenticationKey           string
+	Disabled                             bool
 }
 
 func (c *certificateRequest) grant() access.Grant {
@@ -86,6 +87,9 @@ func readCertificateRequest(r *web.Request) (request certificateRequest, err err
 	}
 	if request.TwoFactorAuthenticationKey != "" {
 		return request, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
+	}
+	if request.Disabled {
+		return request, &web.UnsupportedError{What: "disabling a certificate", Hint: "delete it to end its access"}
 	}
 	return request, nil
 }

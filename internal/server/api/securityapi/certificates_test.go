@@ -35,6 +35,7 @@ func TestCertificates_OperatorCannotEscalatePrivileges(t *testing.T) {
 	wantStatus(403, "PUT", "", apitest.CertificateBody(admin, "ValidUser", ""))
 	wantStatus(403, "POST", "/edit", editBody(operator, "ClusterAdmin"))
 	wantStatus(403, "POST", "/edit", editBody(admin, "ValidUser"))
+	wantStatus(501, "POST", "/edit", `{"Disabled":true,`+editBody(operator, "Operator")[1:])
 	wantStatus(403, "DELETE", "?thumbprint="+cert.Thumbprint(admin), "")
 	wantStatus(400, "DELETE", "?thumbprint="+cert.Thumbprint(operator), "")
 	wantStatus(400, "DELETE", "?thumbprint=typo", "")

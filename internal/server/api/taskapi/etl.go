@@ -2,6 +2,7 @@ package taskapi
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"time"
 
@@ -26,6 +27,7 @@ func (h *handler) putETL(r *web.Request) error {
 		return err
 	}
 	o := ongoing.PutETLOptions{ID: id, RequestID: r.RaftRequestID()}
+	o.Reset = slices.DeleteFunc(r.Params.All("reset"), func(name string) bool { return name == "" })
 	var warnings []string
 	if r.FromOfficialClient() { // Programs for RavenDB may declare tables later.
 		o.OnUndeclaredTarget = func(err error) { warnings = append(warnings, "the task cannot run yet: "+err.Error()) }
@@ -46,7 +48,7 @@ func (h *handler) resetETL(r *web.Request) error {
 		return &web.InvalidError{What: "parameter configurationName", Want: "the name of an ETL task"}
 	}
 	result, err := h.ongoing.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name,
-		r.Params.Get("transformationName"), r.Params.Get("from"))
+		[]string{r.Params.Get("transformationName")}, r.Params.Get("from"))
 	if err != nil {
 		return err
 	}

@@ -69,9 +69,13 @@ func (h *handler) etlRoutes() []web.Route {
 	return web.InGroup("ETL", []web.Route{
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/etl", Permission: access.AdminDatabase,
-			Handler:   h.putETL,
-			Summary:   "Creates an ETL task, or replaces one. Each change gives it a new TaskId.",
-			Query:     []openapi.Param{{"id", "int", "the TaskId of the task to replace"}, web.RequestIDParam},
+			Handler: h.putETL,
+			Summary: "Creates an ETL task, or replaces one. Each change gives it a new TaskId.",
+			Query: []openapi.Param{
+				{"id", "int", "the TaskId of the task to replace"},
+				{"reset", "string[]", "transforms that then send all documents again"},
+				web.RequestIDParam,
+			},
 			Bodies:    []string{"EtlDefinition"},
 			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null, Identifier?: string, Warnings?: string[]}", missing, "409 Failure"},
 		},
