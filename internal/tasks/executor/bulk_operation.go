@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,6 +28,8 @@ type BulkOperation struct {
 	OnChanged func(BulkResult)
 	// Hints is set by Run. It warns of probable mistakes in the query.
 	Hints []schema.Hint
+	// Collections is set by Run. It has the collections of the documents that the query has matched.
+	Collections map[string]bool
 
 	query *Query
 	kind  shape.Kind
@@ -191,6 +194,7 @@ func (r *bulkRun) withMemory(ctx context.Context, step func() error) error {
 func (r *bulkRun) collectMatches(ctx context.Context) error {
 	r.matches.Close()
 	r.matches.count = 0
+	r.Collections = map[string]bool{}
 	q := r.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
@@ -214,6 +218,9 @@ func (r *bulkRun) collectMatches(ctx context.Context) error {
 			}
 			if err := r.matches.add(ctx, row.Document.ID, len(row.Document.Data)); err != nil {
 				return err
+			}
+			if !r.Collections[row.Document.Collection] {
+				r.Collections[strings.Clone(row.Document.Collection)] = true
 			}
 			if r.matches.count%1024 == 0 && ctx.Err() != nil {
 				return ctx.Err()

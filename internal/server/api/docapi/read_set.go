@@ -54,13 +54,13 @@ func checkReadSetLength(property string, reads *database.ReadSet) error {
 // decodeTrackedReads decodes a BatchTrackChanges, which is how the official clients send a read set. It
 // adds the documents to that of the batch, so they are checked before any command runs.
 func (b *bulkRequest) decodeTrackedReads(v jsondoc.Value) (bulkCommand, error) {
-	tracked, ok := v.Field("TrackedEntities")
-	if !ok || tracked.Kind() != jsondoc.Object {
-		return bulkCommand{}, &web.InvalidError{What: "property TrackedEntities", Want: "an object that maps document IDs to change vectors"}
+	tracked, _ := v.Field("TrackedEntities")
+	if tracked.Kind() != jsondoc.Object {
+		return bulkCommand{}, web.FieldError("TrackedEntities", tracked, "an object that maps document IDs to change vectors")
 	}
 	for id, vector := range tracked.Fields() {
 		if id == "" || vector.Kind() != jsondoc.String {
-			return bulkCommand{}, web.FieldError("TrackedEntities", vector, "a change vector for each document ID")
+			return bulkCommand{}, web.FieldError("TrackedEntities."+web.Truncate(id), vector, "a change vector for a document ID")
 		}
 		b.reads.Documents = append(b.reads.Documents, database.ReadDocument{ID: id, Seen: expectedFromChangeVector(vector.Str(), true)})
 		if err := checkReadSetLength("TrackedEntities", &b.reads); err != nil {

@@ -1,12 +1,15 @@
 // Package indexwait makes a write wait until the indexes have processed it, if its request asks for that.
 //
-// Start at Read. The package has no state, goroutines or locks.
+// Start at Read. The package has no state or locks, and its goroutines end before Wait.Await returns.
 package indexwait
 
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -59,6 +62,7 @@ func Read(r *web.Request, d Dialect) (Wait, error) {
 }
 
 // Await waits until the indexes have processed the writes to collections; nil means all collections.
+// If ctx is canceled first, Await returns its error.
 func (w *Wait) Await(ctx context.Context, collections []string) error {
 	if w.timeout == 0 {
 		return nil
@@ -67,18 +71,32 @@ func (w *Wait) Await(ctx context.Context, collections []string) error {
 	if indexes == nil {
 		indexes = w.indexes.ForCollections(collections)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.timeout)
-	defer cancel()
-	var stale []string
-	for _, idx := range indexes {
-		// An index that has failed or was removed does not count as stale.
-		if idx.Wait(ctx) != nil && ctx.Err() != nil {
-			stale = append(stale, idx.Name())
-		}
+	stale := listStale(ctx, indexes, w.timeout)
+	if len(stale) > 0 && errors.Is(ctx.Err(), context.Canceled) {
+		return ctx.Err()
 	}
 	if len(stale) > 0 && w.failOnTimeout {
 		return fault.Errorf(fault.Timeout, "%s, but could not verify that all indexes were updated within %v; stale indexes: %s",
 			w.outcome, w.timeout, strings.Join(stale, ", "))
 	}
 	return nil
+}
+
+// listStale returns the names of the indexes that have not caught up within the timeout. It waits for all
+// at once, so that one index cannot use up the time of the others.
+func listStale(ctx context.Context, indexes []*index.Index, timeout time.Duration) []string {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	names := make([]string, len(indexes))
+	var waits sync.WaitGroup
+	for i, idx := range indexes {
+		waits.Go(func() {
+			// An index that has failed or was removed does not count as stale.
+			if idx.Wait(ctx) != nil && ctx.Err() != nil {
+				names[i] = idx.Name()
+			}
+		})
+	}
+	waits.Wait()
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }

@@ -3,6 +3,8 @@ package queryapi
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -198,8 +200,10 @@ func (h *handler) startByQuery(r *web.Request, change *executor.BulkOperation, k
 		if err != nil {
 			return nil, err
 		}
-		if err := wait.Await(ctx, nil); err != nil {
-			return nil, err
+		if total > 0 {
+			if err := wait.Await(ctx, slices.Collect(maps.Keys(change.Collections))); err != nil {
+				return nil, err
+			}
 		}
 		result.Total, result.Hints = total, change.Hints
 		return result, nil

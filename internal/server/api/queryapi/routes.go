@@ -115,8 +115,8 @@ func (h *handler) queryRoutes() []web.Route {
 		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
 		{"maxOpsPerSec", "int", "maximum number of documents per second"},
 		{"waitForIndexesTimeout", "span", "how long the operation waits for the indexes to process its changes"},
-		{"throwOnTimeoutInWaitForIndexes", "bool = true", "fail if that wait times out"},
-		{"waitForSpecificIndexes", "string[]", "which indexes to wait for, instead of all"},
+		{"throwOnTimeoutInWaitForIndexes", "bool = true", "fail if that wait times out, although the changes remain"},
+		{"waitForSpecificIndexes", "string[]", "which indexes to wait for, instead of those of the matched collections"},
 		{"details", "bool", "include details for each document in the result"},
 		{"test", "bool", "change nothing, and respond like queries/test"},
 	}
