@@ -3,6 +3,7 @@ package cli
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -77,21 +78,27 @@ func hideGroupUsage(root *cobra.Command) {
 
 // shortenFlagUsages removes "[=true|false]" and "(default [])" from the lists of flags.
 func shortenFlagUsages(root *cobra.Command) {
-	cobra.AddTemplateFunc("flagUsages", func(flags *pflag.FlagSet) string {
-		shown := pflag.NewFlagSet("", pflag.ContinueOnError)
-		flags.VisitAll(func(f *pflag.Flag) {
-			copied := *f
-			if f.Value.Type() == "bool" {
-				copied.Value = switchValue{f.Value}
-			} else if f.Value.Type() == "stringToString" && f.DefValue == "[]" {
-				copied.DefValue = ""
-			}
-			shown.AddFlag(&copied)
-		})
-		shown.SortFlags = flags.SortFlags
-		return shown.FlagUsages()
-	})
+	registerFlagUsages()
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", " | flagUsages"))
+}
+
+// registerFlagUsages runs once, because Cobra keeps its template functions in a global map without a
+// lock, and tests build several command trees at once.
+var registerFlagUsages = sync.OnceFunc(func() { cobra.AddTemplateFunc("flagUsages", formatFlagUsages) })
+
+func formatFlagUsages(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		copied := *f
+		if f.Value.Type() == "bool" {
+			copied.Value = switchValue{f.Value}
+		} else if f.Value.Type() == "stringToString" && f.DefValue == "[]" {
+			copied.DefValue = ""
+		}
+		shown.AddFlag(&copied)
+	})
+	shown.SortFlags = flags.SortFlags
+	return shown.FlagUsages()
 }
 
 // A switchValue has the type for which pflag shows only the name of a flag.
