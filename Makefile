@@ -45,6 +45,9 @@ STUDIO_MODULES := studio/ui/node_modules/.package-lock.json
 NO_INLINING := -gcflags='all=-l $(NO_DWARF)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DWARF)')
 # These packages compute a lot and start no goroutines, so the race detector would only slow them down.
 UNINSTRUMENTED := modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict
+# Without -race, the compiler calls size-specialized allocators, which do not tell the detector that
+# memory is reused. It would then report races between a new object and the former one at its address.
+RACE_ENV := CGO_ENABLED=1 GOEXPERIMENT=nosizespecializedmalloc
 RACE_FLAGS := -race $(TAGS) $(NO_INLINING) $(foreach code,$(UNINSTRUMENTED),-gcflags='$(code)=-race=false -l $(NO_DWARF)')
 # The packages with the most concurrency. "make race" tests all packages.
 RACE ?= $(addprefix ./internal/,database query/index cluster cluster/transport documents/changes server/operation tasks/job tasks/replication tasks/subscription) ./examples/trie
@@ -100,7 +103,7 @@ fast: ## the short and medium tests of all packages
 .PHONY: test-race
 test-race: ## the short tests of the most concurrent packages with the race detector, if there is a C compiler
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test $(RACE_FLAGS) -cpu 1 -short -vet=off -p $(AT_ONCE) -timeout 15m $(RACE); \
+		$(RACE_ENV) go test $(RACE_FLAGS) -cpu 1 -short -vet=off -p $(AT_ONCE) -timeout 15m $(RACE); \
 	else \
 		echo "skipping the race detector: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi

@@ -54,7 +54,7 @@ unit: ## all unit tests at full size
 
 # Packages that use testing/synctest run on one processor, for the reason given at test-race.
 SYNCTEST_PACKAGES = $$(go list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' $(UNIT_PACKAGES) | grep -w testing/synctest | cut -d ' ' -f 1)
-RACE_TEST = CGO_ENABLED=1 $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeout 40m
+RACE_TEST = $(RACE_ENV) $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeout 40m
 
 .PHONY: race
 race: ## the short and medium tests of all packages with the race detector
