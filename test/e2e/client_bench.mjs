@@ -27,13 +27,13 @@ forEachClient((client, newStore) => {
   test("rates", async (t) => {
     const server = await Server.start(t, [`--DataDir=${tempDir(t)}`]);
     const { database } = await newStore(t, server.url);
-    for (const reusesConnections of t.fullName.includes("7") ? [false, true] : [false]) {
+    for (const usesCustomFetch of t.fullName.includes("7") ? [false, true] : [false]) {
       const store = new client.DocumentStore(server.url, database);
-      if (reusesConnections) store.conventions.customFetch = (url, init) => fetch(url, { ...init, dispatcher: undefined });
+      if (usesCustomFetch) store.conventions.customFetch = (url, init) => fetch(url, { ...init, dispatcher: undefined });
       store.initialize();
       const saves = await medianRate((id) => save(store, { [id]: new Order({ note: "x".repeat(1000) }) }));
       const loads = await medianRate((id) => store.openSession({ noCaching: true }).load(id));
-      t.diagnostic(`customFetch ${reusesConnections}: ${loads} loads and ${saves} saves per second`);
+      t.diagnostic(`customFetch ${usesCustomFetch}: ${loads} loads and ${saves} saves per second`);
       store.dispose();
     }
   });
