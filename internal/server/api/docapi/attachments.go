@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -116,7 +117,8 @@ func (h *handler) postAttachment(r *web.Request) error {
 type attachmentRef struct {
 	id, name     string
 	isRevision   bool
-	changeVector string // identifies the revision, if isRevision is set
+	changeVector string            // identifies the revision, if isRevision is set
+	expected     docstore.Expected // the precondition of a deletion
 }
 
 // parseAttachmentRef reads the properties Type and ChangeVector of v, which select the document or

@@ -3,6 +3,7 @@ package docapi
 import (
 	"io"
 	"mime/multipart"
+	"net/http"
 	"net/textproto"
 	"strconv"
 
@@ -44,7 +45,8 @@ func (h *handler) postAttachments(r *web.Request) error {
 	return sendMultipartAttachments(r, refs, found)
 }
 
-// deleteAttachments deletes several attachments in one transaction.
+// deleteAttachments deletes several attachments in one transaction. It deletes none if the
+// ChangeVector of an entry does not match its attachment.
 func (h *handler) deleteAttachments(r *web.Request) error {
 	refs, err := readAttachmentRefs(r)
 	if err != nil {
@@ -55,7 +57,7 @@ func (h *handler) deleteAttachments(r *web.Request) error {
 		if ref.isRevision {
 			return &web.UnsupportedError{What: "deleting an attachment of a revision", Hint: "delete the revision"}
 		}
-		batch.Commands[i] = &database.DeleteAttachment{DocumentID: ref.id, Name: ref.name}
+		batch.Commands[i] = &database.DeleteAttachment{DocumentID: ref.id, Name: ref.name, Expected: ref.expected}
 	}
 	if err := r.DB.Do(r.HTTP.Context(), batch); err != nil {
 		return err
@@ -176,6 +178,11 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 		ref, err := parseAttachmentRef(item, id, name, defaultType)
 		if err != nil {
 			return nil, err
+		}
+		if r.HTTP.Method == http.MethodDelete {
+			if ref.expected, err = preconditionField(item); err != nil {
+				return nil, err
+			}
 		}
 		refs = append(refs, ref)
 	}

@@ -31,3 +31,21 @@ func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	snapshotHeader, _ := n.LeaseSnapshot()
 	n.Want(http.StatusBadRequest, "GET", path+"?id=a&name=one", "", snapshotHeader...).WantError(t, "BadRequestException", "Rookery-Snapshot")
 }
+
+func TestAttachments_BulkDeleteChecksChangeVectors(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const path = "/databases/db1/attachments"
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=one", "first content")
+	current := n.Want(http.StatusCreated, "PUT", path+"?id=a&name=two", "second content").Get(t, "ChangeVector").(string)
+	deleteBoth := func(wantStatus int, changeVector string, wantAttachments float64) {
+		t.Helper()
+		n.Want(wantStatus, "DELETE", path+"/bulk", `{"Attachments":[{"DocumentId":"a","Name":"one","ChangeVector":null},`+
+			`{"DocumentId":"a","Name":"two","ChangeVector":`+changeVector+`}]}`)
+		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, wantAttachments, "CountOfAttachments")
+	}
+	deleteBoth(http.StatusConflict, `"A:1-x"`, 2)
+	deleteBoth(http.StatusBadRequest, `7`, 2)
+	deleteBoth(http.StatusNoContent, `"`+current+`"`, 0)
+}

@@ -53,7 +53,7 @@ func (h *handler) attachmentRoutes() []web.Route {
 			Method: "DELETE", Path: "/databases/{db}/attachments/bulk", Permission: access.WriteDatabase,
 			Handler:   h.deleteAttachments,
 			Summary:   "Deletes several attachments in one transaction.",
-			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string}[]}"},
+			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string, ChangeVector?: string | null}[]}"},
 			Responses: []string{"204"},
 		},
 	})

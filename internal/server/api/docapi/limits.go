@@ -39,8 +39,8 @@ const (
 	// save, in about the time that a user is willing to wait. The snapshot of a crashed client is
 	// held for this long.
 	leaseSecondsDefault = 10
-	// attachmentsCountMax is the maximum number of attachments in one response. The metadata of all
-	// of them is collected in memory before the first attachment is sent.
+	// attachmentsCountMax is the maximum number of attachments that one request reads or deletes. The
+	// metadata of all of them is collected in memory before the first attachment is sent.
 	attachmentsCountMax = 4096
 	// replicasWaitDefault is how long a batch waits for replication if the client sets no timeout.
 	replicasWaitDefault = 15 * time.Second
