@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -60,8 +61,7 @@ const (
 // an ID in that header so that its write is applied only once, and would wrongly assume that a
 // retry is safe.
 func checkWriteID(r *web.Request, rt *web.Route) error {
-	if r.Header[web.WriteIDHeader] == nil || rt.Path == "/databases/{db}/bulk_docs" ||
-		rt.Method == http.MethodPatch && rt.Path == "/databases/{db}/docs" {
+	if r.Header[web.WriteIDHeader] == nil || slices.Contains(rt.Headers, web.WriteIDHeader) {
 		return nil
 	}
 	return &web.UnsupportedError{

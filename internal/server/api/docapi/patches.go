@@ -14,9 +14,30 @@ import (
 
 const mergePatchType = "application/merge-patch+json"
 
-// patchDocument applies a script, a JSON Patch or a JSON Merge Patch to one document. With test=true
-// it only reports what the patch would do.
+// patchDocument applies a script, a JSON Patch or a JSON Merge Patch to one document.
 func (h *handler) patchDocument(r *web.Request) error {
+	mediaType, _, _ := strings.Cut(web.FirstValue(r.Header["Content-Type"]), ";")
+	isMerge := strings.EqualFold(strings.TrimSpace(mediaType), mergePatchType)
+	// The official clients expect a document in every response with the status 200.
+	missingIsNotFound := isMerge || r.FromOfficialClient()
+	return runPatch(r, missingIsNotFound, func(body jsondoc.Value, p *patch.Request) error {
+		if isMerge {
+			p.Change.Operations = []jsonpatch.Operation{jsonpatch.Merge(body)}
+			return nil
+		}
+		return h.readPatch(r, body, p)
+	})
+}
+
+// patchWithOperations applies the JSON Patch in the body to one document. A missing document gets the
+// status 200, because the official clients read the result of this operation only from such a response.
+func (h *handler) patchWithOperations(r *web.Request) error {
+	return runPatch(r, false, func(body jsondoc.Value, p *patch.Request) error { return readJSONPatch(body, &p.Change) })
+}
+
+// runPatch applies the patch that decode reads from the body to one document. With test=true it only
+// reports what the patch would do. missingIsNotFound selects the status 404 for a missing document.
+func runPatch(r *web.Request, missingIsNotFound bool, decode func(jsondoc.Value, *patch.Request) error) error {
 	id, err := requiredID(r)
 	if err != nil {
 		return err
@@ -26,11 +47,7 @@ func (h *handler) patchDocument(r *web.Request) error {
 		return err
 	}
 	cmd := database.Patch{In: patch.Request{ID: id, Expected: readPrecondition(r), Show: patch.Show{Modified: true}}}
-	mediaType, _, _ := strings.Cut(web.FirstValue(r.Header["Content-Type"]), ";")
-	isMerge := strings.EqualFold(strings.TrimSpace(mediaType), mergePatchType)
-	if isMerge {
-		cmd.In.Change.Operations = []jsonpatch.Operation{jsonpatch.Merge(body)}
-	} else if err := h.readPatch(r, body, &cmd.In); err != nil {
+	if err := decode(body, &cmd.In); err != nil {
 		return err
 	}
 	if cmd.In.SkipMismatch, err = r.BoolParam("skipPatchIfChangeVectorMismatch"); err != nil {
@@ -45,7 +62,7 @@ func (h *handler) patchDocument(r *web.Request) error {
 		return err
 	}
 	respond := func(resp *web.Response) {
-		if isMerge && cmd.Out.Status == patch.DocumentDoesNotExist {
+		if missingIsNotFound && cmd.Out.Status == patch.DocumentDoesNotExist {
 			resp.Status = http.StatusNotFound
 		}
 		resp.Str(`{"Status":`)
@@ -68,33 +85,7 @@ func (h *handler) patchDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if cmd.Out.Status == patch.DocumentDoesNotExist && r.FromOfficialClient() {
-		r.Status = http.StatusNotFound // These clients expect a document in every other response.
-	}
 	respond(r.Response)
-	return nil
-}
-
-// patchWithOperations applies the JSON Patch in the body to one document. Unlike patchDocument, it gives
-// a missing document the status 200 for all clients, because this operation reads the body of no other.
-func (h *handler) patchWithOperations(r *web.Request) error {
-	id, err := requiredID(r)
-	if err != nil {
-		return err
-	}
-	body, err := r.ReadObject()
-	if err != nil {
-		return err
-	}
-	cmd := database.Patch{In: patch.Request{ID: id, Expected: readPrecondition(r), Show: patch.Show{Modified: true}}}
-	if err := readJSONPatch(body, &cmd.In.Change); err != nil {
-		return err
-	}
-	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
-		return err
-	}
-	r.Str(`{"Status":`)
-	render.PatchResponse(r.Response, &cmd.Out, false)
 	return nil
 }
 

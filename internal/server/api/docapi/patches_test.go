@@ -59,6 +59,33 @@ func TestPatch_TestModeDoesNotWrite(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 }
 
+func TestJSONPatchRoute_HasTheOptionsOfOtherPatches(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const (
+		path        = "/databases/db1/json-patch?id=a"
+		appendToLog = `{"Operations":[{"op":"add","path":"/Log/-","value":1}]}`
+	)
+	n.Want(http.StatusOK, "PATCH", path, appendToLog).WantField(t, "DocumentDoesNotExist", "Status")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Log":[]}`)
+	wantEntries := func(want int) {
+		t.Helper()
+		if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "Log").([]any); len(got) != want {
+			t.Errorf("Log = %v, want %d entries", got, want)
+		}
+	}
+
+	n.Want(http.StatusOK, "PATCH", path+"&test=true", appendToLog).WantField(t, 1.0, "ModifiedDocument", "Log", 0)
+	n.Want(http.StatusConflict, "PATCH", path, appendToLog, "If-Match", `"A:9-x"`)
+	n.Want(http.StatusOK, "PATCH", path+"&skipPatchIfChangeVectorMismatch=true", appendToLog, "If-Match", `"A:9-x"`).WantField(t, "Skipped", "Status")
+	wantEntries(0)
+
+	for range 2 {
+		n.Want(http.StatusOK, "PATCH", path, appendToLog, writeIDHeader, "w/1").WantField(t, "Patched", "Status")
+	}
+	wantEntries(1)
+}
+
 func TestPatch_ReportsScriptErrors(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -133,6 +133,13 @@ func (h *handler) documentRoutes() []web.Route {
 		{"txMode", "string", "ClusterWide returns change vectors that include the atomic guards"},
 		web.MetadataOnlyParam,
 	}
+	patchParams := []openapi.Param{
+		idParam,
+		{"skipPatchIfChangeVectorMismatch", "bool", "return the status Skipped instead of an error if the change vector does not match If-Match"},
+		{"debug", "bool", "include the output and actions of the script"},
+		{"test", "bool", "write nothing"},
+	}
+	patchHeaders := []string{"If-Match", web.WriteIDHeader, web.TriedNodesHeader}
 	return web.InGroup("Documents", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/changes", Permission: access.ReadDatabase,
@@ -196,16 +203,8 @@ func (h *handler) documentRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/docs", Permission: access.WriteDatabase,
 			Handler: h.patchDocument,
 			Summary: "Patches a document with a script, JSON Patch (RFC 6902) or JSON Merge Patch (RFC 7396).",
-			Query: []openapi.Param{
-				idParam,
-				{
-					"skipPatchIfChangeVectorMismatch", "bool",
-					"return the status Skipped instead of an error if the change vector does not match If-Match",
-				},
-				{"debug", "bool", "include the output and actions of the script"},
-				{"test", "bool", "write nothing"},
-			},
-			Headers: []string{"If-Match", web.WriteIDHeader, web.TriedNodesHeader},
+			Query:   patchParams,
+			Headers: patchHeaders,
 			Bodies: []string{
 				"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}", mergePatchType + " object",
 			},
@@ -215,8 +214,8 @@ func (h *handler) documentRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/json-patch", Permission: access.WriteDatabase,
 			Handler:   h.patchWithOperations,
 			Summary:   "Patches a document with JSON Patch (RFC 6902), as the official clients request it.",
-			Query:     []openapi.Param{idParam},
-			Headers:   []string{"If-Match"},
+			Query:     patchParams,
+			Headers:   patchHeaders,
 			Bodies:    []string{"JsonPatch"},
 			Responses: []string{"200 Patched"},
 		},
