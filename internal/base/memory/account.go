@@ -21,7 +21,8 @@ type Account struct {
 	pool   *pool
 	holder Holder
 
-	hasNoTimeout atomic.Bool
+	hasNoTimeout       atomic.Bool
+	isRefusedWhenAlone atomic.Bool
 
 	// Budget.mu guards the fields below.
 	heldBytes    int64

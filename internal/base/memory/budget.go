@@ -65,6 +65,8 @@ type Budget struct {
 	sequence uint64                // of the account that last joined holders
 	waits    uint64
 	refusals uint64
+	// headroomWaiters wait for the process instead of a pool; see Account.growWithHeadroom.
+	headroomWaiters map[*Usage]struct{}
 }
 
 // NewBudget returns the budget of a node.
@@ -73,7 +75,7 @@ func NewBudget(o BudgetOptions) *Budget {
 	if strconv.IntSize == 32 {
 		limit = min(limit, limitBytesMax32)
 	}
-	b := &Budget{limitBytes: limit, spill: o.Spill, holders: map[*Account]struct{}{}}
+	b := &Budget{limitBytes: limit, spill: o.Spill, holders: map[*Account]struct{}{}, headroomWaiters: map[*Usage]struct{}{}}
 	b.reclaim = o.Reclaim
 	if b.headroom = o.Headroom; b.headroom == nil {
 		b.headroom = measureHeadroom
@@ -142,6 +144,9 @@ func (b *Budget) Stats() BudgetStats {
 	s.Waits, s.Refusals = b.waits, b.refusals
 	for a := range b.holders {
 		s.Holders = append(s.Holders, Usage{Holder: a.holder, HeldBytes: a.heldBytes, WaitingBytes: a.waitingBytes})
+	}
+	for usage := range b.headroomWaiters {
+		s.Holders = append(s.Holders, *usage)
 	}
 	b.mu.Unlock()
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
@@ -97,13 +98,49 @@ func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
 		if a.hasTimeout() && pause > requestWaitMax/2 || a.HeldBytes() > 0 {
 			return err
 		}
-		if retry.Sleep(ctx, pause) != nil {
+		if a.isRefusedWhenAlone.Load() && pause == requestWaitMax && a.IsAlone() {
+			return err
+		}
+		if a.pauseForHeadroom(ctx, n, pause) != nil {
 			if a.hasTimeout() && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 				return err
 			}
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// pauseForHeadroom sleeps, and meanwhile lets Budget.Stats report that a waits for n bytes.
+func (a *Account) pauseForHeadroom(ctx context.Context, n int64, pause time.Duration) error {
+	b := a.budget
+	usage := &Usage{Holder: a.holder, WaitingBytes: n}
+	b.mu.Lock()
+	b.headroomWaiters[usage] = struct{}{}
+	b.mu.Unlock()
+	defer func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		delete(b.headroomWaiters, usage)
+	}()
+	return retry.Sleep(ctx, pause)
+}
+
+// RefuseWhenAlone is for a job that can skip an item. It makes Grow return a *BusyError if the process
+// still lacks room after about 45 seconds, and no other work could release any.
+func (a *Account) RefuseWhenAlone() {
+	if a != nil {
+		a.isRefusedWhenAlone.Store(true)
+	}
+}
+
+// IsAlone reports whether the other accounts of the pool hold too little to explain a lack of memory.
+func (a *Account) IsAlone() bool {
+	if a == nil {
+		return true
+	}
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return a.pool.heldBytes-a.heldBytes < min(collectBytesMin, a.pool.reserveBytes/2)
 }
 
 // undoGrowth releases n bytes that the process does not have, and returns a *BusyError for them.

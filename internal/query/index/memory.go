@@ -15,6 +15,7 @@ import (
 func (x *Index) openAccounts() {
 	holder := memory.Holder{Kind: memory.Job, Database: x.set.opts.Database, Name: "index " + x.Name()}
 	x.workMemory = x.set.opts.Memory.Open(holder)
+	x.workMemory.RefuseWhenAlone()
 	holder.Kind = memory.Cache
 	x.cacheMemory = x.set.opts.Memory.Open(holder)
 	x.meter = pacing.NewMeter(x.workMemory)
@@ -24,7 +25,9 @@ func (x *Index) openAccounts() {
 // memory, so the two waits cannot deadlock.
 func (x *Index) waitForMemory(ctx context.Context) {
 	x.account.WaitForSlot(ctx, x.pacer)
-	x.meter.Wait(ctx, x.wantedBytes)
+	if !x.meter.Wait(ctx, x.wantedBytes) && ctx.Err() == nil {
+		x.plan.lacksHeadroom = true
+	}
 	x.wantedBytes, x.keepsMemory = 0, false
 }
 

@@ -130,6 +130,8 @@ func isTooLarge(err error) bool { return err != nil && fault.Of(err) == fault.To
 type batchPlan struct {
 	itemsMax int  // 0 means that only Index.batchLimit applies
 	isSplit  bool // the batch commits in steps
+	// lacksHeadroom means that the index has waited for memory in vain, although no other work held any.
+	lacksHeadroom bool
 	// The document with rejectedID gets the indexing error rejection, instead of being mapped.
 	rejectedID    string
 	rejection     error
@@ -140,6 +142,11 @@ type batchPlan struct {
 // reports whether it did. The attempts narrow down to one item, split it, and finally reject it.
 func (x *Index) planRetry(b *batch, err error) bool {
 	plan := &x.plan
+	if plan.lacksHeadroom && memory.IsBusy(x.meter.Err()) && memory.IsBusy(err) && x.workMemory.IsAlone() {
+		// Another wait would hold up all later documents, perhaps forever.
+		err = fault.Errorf(fault.TooLarge, "it needs at least %d MiB of memory, which the node does not have beside its open databases: "+
+			"index less of it, or give the node more memory (Memory.LimitInMb)", (x.meter.NeededBytes()-1)>>20+1)
+	}
 	switch {
 	case memory.IsBusy(err) && x.meter.Err() == nil: // Scripts have accounts of their own.
 		return false

@@ -3,8 +3,10 @@ package index_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
@@ -138,6 +140,51 @@ func TestIndex_WaitsForMemory(t *testing.T) {
 			t.Errorf("the idle index holds %d bytes", held)
 		}
 	})
+}
+
+// After a refusal, an index waits for twice the memory that it had needed so far. The process may never
+// have that much.
+func TestIndex_ContinuesWhenProcessLacksHeadroom(t *testing.T) {
+	for name, tc := range map[string]struct {
+		headroomBytes int64
+		wantFailures  int
+	}{
+		"the document fits":         {headroomBytes: 16 << 20},
+		"the document does not fit": {headroomBytes: 1 << 20, wantFailures: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var headroomBytes atomic.Int64
+				budget := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20, Headroom: func(int64) int64 { return headroomBytes.Load() }})
+				db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.Memory = budget })
+				defer db.close()
+				other := budget.Open(memory.Holder{})
+				other.ForceGrow(20 << 20)
+				x := db.define("A", linkIndexes()["terms"])
+				db.put("Pages", map[string]string{"sitemap": page(0, 20_000)})
+				db.put("Pages", map[string]string{"home": page(30_000, 30_001)})
+				wantResult := func(wantWaiting, wantFailures int) {
+					t.Helper()
+					synctest.Sleep(10 * time.Minute)
+					failures, err := x.Failures()
+					must(t, err)
+					if waiting := budget.Stats().Waiting; waiting != wantWaiting || len(failures) != wantFailures {
+						t.Fatalf("%d accounts wait, and the failures are %v; want %d and %d failures", waiting, failures, wantWaiting, wantFailures)
+					}
+				}
+				wantResult(1, 0) // The other account may be the cause.
+
+				other.Close()
+				headroomBytes.Store(tc.headroomBytes)
+				wantResult(0, tc.wantFailures)
+				for i, want := range map[int]int{0: 1 - tc.wantFailures, 30_000: 1} {
+					if got := db.countHits(x, inverted.Equal{Field: "L", Value: parseValue(t, link(i))}); got != want {
+						t.Errorf("link %d has %d hits, want %d", i, got, want)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestIndex_SplitsVectorsAndShapes(t *testing.T) {

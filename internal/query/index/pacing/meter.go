@@ -129,19 +129,22 @@ func (m *Meter) Reset(uses ...Use) {
 	m.err = nil
 }
 
-// Wait prepares m for a batch that needs about n bytes. It returns early only if ctx ends.
-func (m *Meter) Wait(ctx context.Context, n int64) {
+// Wait prepares m for a batch that needs about n bytes. It reports false if ctx has ended, or the
+// account was refused. The batch may run nevertheless, and then reserves its memory step by step.
+func (m *Meter) Wait(ctx context.Context, n int64) bool {
 	m.Reset(Item, Reads, Shape, Entries, Groups, Links, Changes, Copies, Pages)
 	n = min(n, m.account.BytesMax())
 	if n <= m.heldBytes {
 		m.account.Shrink(m.heldBytes - n)
 		m.heldBytes = n
-		return
+		return true
 	}
-	m.Release() // An empty account is never refused.
-	if m.account.Grow(ctx, n) == nil {
-		m.heldBytes = n
+	m.Release() // An empty account waits instead of being refused because of others.
+	if m.account.Grow(ctx, n) != nil {
+		return false
 	}
+	m.heldBytes = n
+	return true
 }
 
 // Release returns all memory to the account.
