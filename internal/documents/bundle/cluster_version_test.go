@@ -251,7 +251,7 @@ func (r *replica) purgeSettledTombstone(t *testing.T, settled changevector.Vecto
 }
 
 // rebuildOrder rebuilds the order in small steps. Its first Rebuilder stops early, as after a crash.
-func (r *replica) rebuildOrder(t *testing.T, isReplicated bool) {
+func (r *replica) rebuildOrder(t rapid.TB, isReplicated bool) {
 	t.Helper()
 	r.update(t, revision.DropOrder)
 	r.check(t)

@@ -320,7 +320,7 @@ func TestReplicas_OrderImportedVersionAfterPurgedDelete(t *testing.T) {
 	second.wantVersions(t, "a", 7, 0, 1)
 }
 
-func (r *replica) knownVector(t *testing.T) (known changevector.Vector) {
+func (r *replica) knownVector(t rapid.TB) (known changevector.Vector) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
 		var err error

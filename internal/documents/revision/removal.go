@@ -44,17 +44,33 @@ type scope struct {
 
 func (s *scope) isRetention() bool { return len(s.vector) == 0 }
 
-func (s *scope) covers(vector []byte, ticks int64, key Key) bool {
-	// During an upgrade, some replicas assign a revision its key, and others derive one later. The two
-	// can differ in their first parts; see rebuild.go.
-	isOld := key.Compare(s.upTo) <= 0 || key.Ticks <= s.upTo.Ticks
+// covers reports whether the record removes a revision, of which it reads only the change vector, the
+// time, the key and the flags.
+//
+// A late revision can have another key on each replica, until all have received the highest one. Only
+// its whole key counts, so a replica whose copy stays can restore it on all others.
+func (s *scope) covers(r *Revision) bool {
 	if !s.isRetention() {
-		if changevector.HaveSameWrites(vector, s.vector) {
-			return true
-		}
-		isOld = ticks < s.beforeTicks
+		return changevector.HaveSameWrites(r.Vector, s.vector) || r.Ticks < s.beforeTicks && s.knows(r)
 	}
-	return isOld && changevector.IncludesWrites(s.known, parseVector(vector))
+	if r.Key.Compare(s.upTo) <= 0 {
+		return s.knows(r)
+	}
+	return r.Flags&docrow.Late == 0 && s.mayCoverElsewhere(r)
+}
+
+// mayCoverElsewhere reports whether the writer of a retention record may have removed r under another
+// key. During an upgrade, some replicas assign a revision its key, and others derive one later. The two
+// can differ in their first parts; see rebuild.go.
+func (s *scope) mayCoverElsewhere(r *Revision) bool {
+	return s.isRetention() && r.Key.Ticks <= s.upTo.Ticks && s.knows(r)
+}
+
+func (s *scope) knows(r *Revision) bool { return changevector.IncludesWrites(s.known, parseVector(r.Vector)) }
+
+// includes reports whether a retention scope covers every revision that another one does.
+func (s *scope) includes(other *scope) bool {
+	return other.upTo.Compare(s.upTo) <= 0 && other.upTo.Ticks <= s.upTo.Ticks && changevector.IncludesWrites(s.known, other.known)
 }
 
 // IsRetentionRecord reports whether the row of a removal record comes from a retention policy.
@@ -119,7 +135,7 @@ func (s *Store) coveringRecords(tx storage.Tx, prefix []byte, r *Revision) ([]st
 	if s.removals.Count(tx) == 0 { // the common case
 		return nil, nil
 	}
-	covers := func(covered *scope) bool { return covered.covers(r.Vector, r.Ticks, r.Key) }
+	covers := func(covered *scope) bool { return covered.covers(r) }
 	explicitPrefix := prefix
 	if cfg := s.documents.Config(); cfg.ReplicatesRetention && isCanonical(cfg, r.Vector) {
 		explicitPrefix = removalKey(prefix, &scope{vector: r.Vector})
@@ -237,9 +253,7 @@ func (h *History) record(etag int64, covered *scope) error {
 // putRecord stores a record under the next etag. A retention record replaces those that it covers.
 func (h *History) putRecord(covered *scope, r *Removal) error {
 	if covered.isRetention() {
-		replaced, err := h.store.findRecords(h.tx, retentionPrefix(h.prefix), func(s *scope) bool {
-			return s.upTo.Compare(covered.upTo) <= 0 && changevector.IncludesWrites(covered.known, s.known)
-		})
+		replaced, err := h.store.findRecords(h.tx, retentionPrefix(h.prefix), covered.includes)
 		if err == nil {
 			err = h.deleteRecords(replaced)
 		}
@@ -283,9 +297,14 @@ func (s *Store) ApplyRemoval(tx *storage.WriteTx, r Removal) error {
 			// The record now stands for both removals, and must stay until both are settled.
 			r.ChangeVector = changevector.Merge(vectorOf(&stored), vector).WithoutHolders().String()
 		}
-		etags, err := h.coveredRevisions(&covered)
+		etags, disputed, err := h.coveredRevisions(&covered)
 		if err == nil {
 			err = h.remove(etags...)
+		}
+		for _, e := range disputed {
+			if err == nil {
+				err = h.changeKey(e.etag, e.key) // This sends the revision again.
+			}
 		}
 		if err != nil {
 			return err
@@ -294,28 +313,34 @@ func (s *Store) ApplyRemoval(tx *storage.WriteTx, r Removal) error {
 	})
 }
 
-// coveredRevisions returns the etags of the stored revisions in a scope.
-func (h *History) coveredRevisions(covered *scope) (etags []int64, err error) {
+// coveredRevisions returns the etags of the stored revisions in a scope. It also returns the revisions
+// that stay here, but that the scope may cover on other replicas.
+func (h *History) coveredRevisions(covered *scope) (etags []int64, disputed []entry, err error) {
 	if isExact, err := h.coversOnlyItsVector(covered); err != nil {
-		return nil, err
+		return nil, nil, err
 	} else if isExact {
-		return h.revisionsWithVector(covered.vector)
+		etags, err = h.revisionsWithVector(covered.vector)
+		return etags, nil, err
 	}
 	// The scan ends after upTo once it has found all versions that the record's writer removed. A
 	// missing one may have a higher key here: only its importer knows when a version was imported.
 	var found changevector.Vector
 	for row, err := range h.store.ordered(h.tx, h.prefix, oldestFirst) {
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		if covered.covers(row.Field(docrow.FieldVector), docrow.Ticks(&row.Row), row.key) {
+		r := Revision{Vector: row.Field(docrow.FieldVector), Ticks: docrow.Ticks(&row.Row), Key: row.key, Flags: flagsOf(&row.Row)}
+		switch {
+		case covered.covers(&r):
 			etags = append(etags, docrow.Etag(&row.Row))
 			found = changevector.Merge(found, vectorOf(&row.Row).Version())
-		} else if covered.isRetention() && row.key.Compare(covered.upTo) > 0 && changevector.IncludesWrites(found, covered.known) {
-			break
+		case covered.mayCoverElsewhere(&r):
+			disputed = append(disputed, entry{key: row.key, etag: docrow.Etag(&row.Row)})
+		case covered.isRetention() && row.key.Compare(covered.upTo) > 0 && changevector.IncludesWrites(found, covered.known):
+			return etags, disputed, nil
 		}
 	}
-	return etags, nil
+	return etags, disputed, nil
 }
 
 func (h *History) revisionsWithVector(vector []byte) (etags []int64, err error) {

@@ -200,7 +200,7 @@ func (h *History) removeOldest(etags []int64) error {
 
 // retire removes the revisions in a retention scope, and records that if there were any.
 func (h *History) retire(covered *scope) error {
-	etags, err := h.coveredRevisions(covered)
+	etags, _, err := h.coveredRevisions(covered)
 	if err != nil || len(etags) == 0 {
 		return err
 	}
