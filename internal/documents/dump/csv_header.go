@@ -96,7 +96,7 @@ const transientHeaderCopies = 2
 // columnBytes estimates the memory of the columns and fields that the cells of a header define.
 func columnBytes(cells [][]byte) (n int64) {
 	const (
-		nameCopies = 3   // the header, the path and the JSON key
+		nameCopies = 2   // the header and the JSON key; addColumn reserves a name that differs from the header
 		stepBytes  = 640 // a fieldNode with its map, and the steps of its paths
 	)
 	for _, text := range cells {
@@ -104,6 +104,9 @@ func columnBytes(cells [][]byte) (n int64) {
 		indexes := min(bytes.Count(text, []byte("[")), jsondoc.DepthMax)
 		steps := 1 + min(bytes.Count(text, []byte("."))+indexes, jsondoc.DepthMax)
 		n += int64(len(text))*int64(nameCopies+indexes) + int64(steps)*stepBytes
+		if bytes.HasPrefix(text, []byte("'")) || bytes.Contains(text, []byte(".'")) {
+			n += int64(len(text)) * 5 / 4 // cutName copies a name in single quotes into a growing buffer.
+		}
 	}
 	return n
 }
@@ -223,7 +226,16 @@ func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) e
 		}
 		c.duplicateHeader, path = c.header, fields.withUniqueSuffix(path)
 	}
-	c.name = pathText(path)
+	if name := pathText(path); name != c.name { // Otherwise the name shares the memory of the header.
+		copies := int64(1)
+		if c.duplicateHeader != "" {
+			copies = 3 // withUniqueSuffix has made two more.
+		}
+		if err := d.text.memory.AdjustBuffers(copies * int64(len(name))); err != nil {
+			return err
+		}
+		c.name = name
+	}
 	fields.assigned[c.name] = true
 	c.isIDOrCollection, c.codeBytesMin = c.name == idName || c.name == collectionName, minCodeLength(c.name)
 	return d.root.add(path, c)

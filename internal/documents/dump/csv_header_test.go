@@ -8,15 +8,24 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
 func TestTable_ReservesMemoryOfColumns(t *testing.T) {
+	tiertest.Medium(t)
 	var nested []string
 	for i := range 500 {
 		nested = append(nested, fmt.Sprint("c", i, strings.Repeat(".a", 100)))
 	}
-	for name, header := range map[string]string{"a long name": strings.Repeat("c", 6<<20), "nested names": strings.Join(nested, ",")} {
+	long := strings.Repeat("c", 6<<20)
+	for name, header := range map[string]string{
+		"a long name":                  long,
+		"a long name in single quotes": "'" + long + ".'",
+		"a long sentence":              long + ". And more",
+		"repeated long names":          strings.Repeat(long[:1<<20]+",", 6),
+		"nested names":                 strings.Join(nested, ","),
+	} {
 		account := memory.NewBudget(memory.BudgetOptions{LimitBytes: 4 << 30}).Open(memory.Holder{Kind: memory.Request})
 		input := backpressure.NewInput(memory.NewContext(t.Context(), account), func() error { return nil })
 		r := open(t, strings.NewReader(header+"\n"), options{Format: dump.CSV, Memory: input})
@@ -30,6 +39,19 @@ func TestTable_ReservesMemoryOfColumns(t *testing.T) {
 			t.Errorf("%s: the report keeps a name of %d bytes", name, n)
 		}
 		input.Close()
+	}
+}
+
+// A file without line breaks is read as a header, and may be as large as a request.
+func TestTable_AcceptsHeaderOfLargestRequest(t *testing.T) {
+	tiertest.Medium(t)
+	const limitBytes = 128 << 20
+	account := memory.NewBudget(memory.BudgetOptions{LimitBytes: limitBytes}).Open(memory.Holder{Kind: memory.Request})
+	input := backpressure.NewInput(memory.NewContext(t.Context(), account), func() error { return nil })
+	defer input.Close()
+	header := strings.Repeat("c", limitBytes/8*15/16)
+	if _, err := readRest(open(t, strings.NewReader(header), options{Format: dump.CSV, Memory: input})); err != nil {
+		t.Error(err)
 	}
 }
 
