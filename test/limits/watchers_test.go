@@ -1,6 +1,7 @@
 package limits
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -54,7 +55,7 @@ func TestWatchers(t *testing.T) {
 			t.Fatal(o.probeErr)
 		}
 	}
-	var watchers []*websocket.Conn
+	var watchers []<-chan error
 	phase("idle", func() {
 		for range watcherCount {
 			watchers = append(watchers, n.watch(t))
@@ -62,8 +63,10 @@ func TestWatchers(t *testing.T) {
 	})
 	phase("one change", func() {
 		n.must(t, "", "PUT /databases/watched/docs?id=first", "{}")
-		for _, conn := range watchers {
-			awaitMessage(t, conn, `"first"`)
+		for _, received := range watchers {
+			if err := <-received; err != nil {
+				t.Fatal(err)
+			}
 		}
 	})
 	phase("stalled", func() {
@@ -74,7 +77,9 @@ func TestWatchers(t *testing.T) {
 	})
 }
 
-func (n *node) watch(t *testing.T) *websocket.Conn {
+// watch connects a watcher, which reads until the document "first" changes, and then sends its result.
+// A watcher that does not read cannot answer the server's pings, and is disconnected.
+func (n *node) watch(t *testing.T) <-chan error {
 	t.Helper()
 	conn, _, err := websocket.Dial(t.Context(), n.process.URL+"/databases/watched/changes", nil) //nolint:bodyclose // The library owns it.
 	if err != nil {
@@ -84,19 +89,19 @@ func (n *node) watch(t *testing.T) *websocket.Conn {
 	if err := conn.Write(t.Context(), websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`)); err != nil {
 		t.Fatal(err)
 	}
-	awaitMessage(t, conn, "Confirm")
-	return conn
+	if err := awaitMessage(t.Context(), conn, "Confirm"); err != nil {
+		t.Fatal(err)
+	}
+	received := make(chan error, 1)
+	go func() { received <- awaitMessage(t.Context(), conn, `"first"`) }()
+	return received
 }
 
-func awaitMessage(t *testing.T, conn *websocket.Conn, part string) {
-	t.Helper()
+func awaitMessage(ctx context.Context, conn *websocket.Conn, part string) error {
 	for {
-		_, text, err := conn.Read(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if strings.Contains(string(text), part) {
-			return
+		_, text, err := conn.Read(ctx)
+		if err != nil || strings.Contains(string(text), part) {
+			return err
 		}
 	}
 }
