@@ -48,4 +48,5 @@ func TestAttachments_BulkDeleteChecksChangeVectors(t *testing.T) {
 	deleteBoth(http.StatusConflict, `"A:1-x"`, 2)
 	deleteBoth(http.StatusBadRequest, `7`, 2)
 	deleteBoth(http.StatusNoContent, `"`+current+`"`, 0)
+	deleteBoth(http.StatusConflict, `"`+current+`"`, 0) // The attachment no longer exists.
 }
