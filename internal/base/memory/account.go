@@ -48,10 +48,10 @@ func FromContext(ctx context.Context) *Account {
 // those may need, such as the write transaction of a database.
 //
 // The error is a *LimitError if the account can never be that large, the cause of ctx, or a
-// *BusyError. A request gets the last after requestWaitMax, or at its deadline. An account that
-// holds memory also gets it if its wait would be a deadlock, and should release its memory before it
-// tries again. It is therefore best to reserve everything in one call. Replication gets only the
-// cause of ctx.
+// *BusyError. A request gets the last after requestWaitMax, or at its deadline, and a job gets it as
+// RefuseWhenAlone describes. An account that holds memory also gets it if its wait would be a
+// deadlock, and should release its memory before it tries again. It is therefore best to reserve
+// everything in one call. Replication gets only the cause of ctx.
 func (a *Account) Grow(ctx context.Context, n int64) error {
 	if a == nil || n <= 0 {
 		return nil

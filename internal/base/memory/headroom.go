@@ -85,6 +85,7 @@ func (a *Account) TryHeadroom(n int64) error {
 
 // growWithHeadroom waits until both the pool and the process have n bytes. Only an empty account keeps
 // trying for the latter, because what a holder has allocated may be the very memory that is missing.
+// It stops trying after a request's timeout, or as RefuseWhenAlone describes.
 func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
 	for pause := reclaimPauseMax; ; pause = min(2*pause, requestWaitMax) {
 		w, err := a.growOrEnqueue(n)

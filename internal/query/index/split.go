@@ -144,7 +144,7 @@ func (x *Index) planRetry(b *batch, err error) bool {
 	plan := &x.plan
 	if plan.lacksHeadroom && memory.IsBusy(x.meter.Err()) && memory.IsBusy(err) && x.workMemory.IsAlone() {
 		// Another wait would hold up all later documents, perhaps forever.
-		err = fault.Errorf(fault.TooLarge, "it needs at least %d MiB of memory, which the node does not have beside its open databases: "+
+		err = fault.Errorf(fault.TooLarge, "it needs at least %d MiB of memory, which the node does not have beside its open databases and connections: "+
 			"index less of it, or give the node more memory (Memory.LimitInMb)", (x.meter.NeededBytes()-1)>>20+1)
 	}
 	switch {
