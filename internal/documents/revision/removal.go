@@ -66,7 +66,10 @@ func (s *scope) mayCoverElsewhere(r *Revision) bool {
 	return s.isRetention() && r.Key.Ticks <= s.upTo.Ticks && s.knows(r)
 }
 
-func (s *scope) knows(r *Revision) bool { return changevector.IncludesWrites(s.known, parseVector(r.Vector)) }
+// knows reports whether all writes of r are in s.known.
+func (s *scope) knows(r *Revision) bool {
+	return changevector.IncludesWrites(s.known, parseVector(r.Vector))
+}
 
 // includes reports whether a retention scope covers every revision that another one does.
 func (s *scope) includes(other *scope) bool {
