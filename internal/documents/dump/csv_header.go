@@ -71,6 +71,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if d.layout.width = max(d.layout.width, len(d.row.cells)); d.layout.width > ColumnsMax {
 		return nil, tooManyColumns()
 	}
+	d.layout.mayLackDelimiter = n > csvSampleBytes && d.layout.width == 1 && d.opts.Delimiter == 0
 	headers := make([]string, d.layout.width)
 	copy(headers, d.layout.declaredNames)
 	d.layout.formulasEscaped = d.text.encoding.hasBOM

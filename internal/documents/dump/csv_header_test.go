@@ -55,6 +55,27 @@ func TestTable_AcceptsHeaderOfLargestRequest(t *testing.T) {
 	}
 }
 
+func TestTable_WarnsIfHeaderHidesDelimiter(t *testing.T) {
+	tiertest.Medium(t)
+	file := strings.Repeat("c", 4<<20) + ";b\n1;2\n"
+	for delimiter, wantWarning := range map[byte]bool{0: true, ';': false, ',': false} {
+		r := open(t, strings.NewReader(file), options{Format: dump.CSV, Delimiter: delimiter})
+		_, err := readRest(r)
+		warnings := strings.Join(r.Report().Warnings, "\n")
+		if err != nil || strings.Contains(warnings, "set the delimiter") != wantWarning {
+			t.Errorf("the delimiter %q gives the error %v and the warnings %q", delimiter, err, warnings)
+		}
+	}
+}
+
+func TestHeaderError_ShortensLongName(t *testing.T) {
+	name := strings.Repeat("c", 1000)
+	_, err := read(t, name+"[0],"+name+".b\n1,2\n", options{Format: dump.CSV})
+	if err == nil || len(err.Error()) > 200 || !strings.Contains(err.Error(), "as an array and as an object") {
+		t.Errorf("got the error %v, want a short one with the reason", err)
+	}
+}
+
 // measureLiveBytes returns by how much fn grows the live heap.
 func measureLiveBytes(fn func()) int64 {
 	read := func() int64 {

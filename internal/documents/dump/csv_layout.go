@@ -20,6 +20,7 @@ type tableLayout struct {
 	firstRowLooksLikeData bool   // the row that would be the header looks like data
 	ruleLine              int64  // the line of a horizontal rule near the start of the file, or 0
 	width                 int    // number of cells in the header
+	mayLackDelimiter      bool   // the header has one cell, which is longer than the sample
 
 	// the header starts with @id and @collection, as in a Rookery export with all columns; see
 	// csv_exact.go

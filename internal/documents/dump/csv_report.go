@@ -115,6 +115,10 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 		warn("line %d looks like a horizontal rule, and was imported as a row: if it underlines a title, set the header line; "+
 			"if psql wrote the file, add --csv", layout.ruleLine)
 	}
+	if layout.mayLackDelimiter && !d.isSheet {
+		warn("the header was read as one column, because its first %d MiB have no delimiter: if it has more columns, set the delimiter",
+			csvSampleBytes>>20)
+	}
 	if short := d.rowStats.shortRows; short.count > 0 && !d.isSheet {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in "+
 			"line %d): check that no cell is missing in the middle",

@@ -102,7 +102,7 @@ type HeaderError struct {
 	Msg    string
 }
 
-func (e *HeaderError) Error() string { return fmt.Sprintf("column %q: %s", e.Column, e.Msg) }
+func (e *HeaderError) Error() string { return fmt.Sprintf("column %s: %s", quote(e.Column), e.Msg) }
 
 func (e *HeaderError) Kind() fault.Kind { return fault.Invalid }
 
