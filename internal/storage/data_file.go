@@ -74,7 +74,9 @@ func (d *dataFile) reserve(pages page.No) error {
 // refreshView creates a view of the whole file if the file has grown since the last view was
 // created. After growth, an old mapping need not reflect later writes; see vfs.File.Map.
 func (d *dataFile) refreshView() error {
+	d.allocMu.Lock() // A commit may have extended the file, and not yet have recorded that.
 	pages := d.allocated.Load()
+	d.allocMu.Unlock()
 	if pages == d.pages {
 		return nil
 	}

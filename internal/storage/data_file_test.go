@@ -3,9 +3,11 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
@@ -44,6 +46,48 @@ func grow(t *testing.T, pages, needPages, pagesMax int64) (int64, error) {
 		t.Errorf("dataFile counts %d pages, but the file has %d bytes", d.pages, f.bytes)
 	}
 	return d.pages, err
+}
+
+// observedFile calls afterAllocate when the file has grown, before Allocate returns.
+type observedFile struct {
+	vfs.File
+	afterAllocate func()
+}
+
+func (f *observedFile) Allocate(off, length int64) error {
+	defer f.afterAllocate()
+	return f.File.Allocate(off, length)
+}
+
+// The mappings of a file in memory keep the old bytes when it grows.
+func TestDataFile_ViewHasPagesThatWereFlushedDuringGrowth(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	inner, err := memfs.New().Open("data", vfs.Write|vfs.Create)
+	must(err)
+	must(inner.Allocate(0, pageBytes))
+	file := &observedFile{File: inner}
+	d, err := openDataFile(file, 1, true)
+	must(err)
+
+	flushed := make(chan error, 1)
+	file.afterAllocate = func() {
+		_, err := file.WriteAt([]byte{7}, 0)
+		must(err)
+		go func() { flushed <- d.refreshView() }()
+		for i := 0; i < 10_000 && len(flushed) == 0; i++ {
+			runtime.Gosched() // The flush finishes here, unless it waits for the growth.
+		}
+	}
+	must(d.allocate(2))
+	must(<-flushed)
+	if got := d.view.bytes[0]; got != 7 {
+		t.Errorf("the view has the byte %d, want the flushed 7", got)
+	}
 }
 
 func TestDataFile_GrowsByAnEighthWithinLimits(t *testing.T) {
