@@ -59,17 +59,21 @@ func (d *DB) SetNow(now time.Time) { d.now.Store(&now) }
 func (d *DB) MustQuarantine(work string, item quarantine.Item) *quarantine.Registry {
 	d.t.Helper()
 	now := d.Now()
-	o := quarantine.Options{
-		FS: d.disk, Path: "quarantine", Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler),
-		IsAfterCrash: true,
-	}
 	for len(d.quarantine.List()) == 0 {
 		now = now.Add(time.Hour)
 		d.must(d.Guard(work).Begin(item))
-		d.quarantine = quarantine.Open(o)
+		d.RecordCrash(func() time.Time { return now })
 		d.MustReopen()
 	}
 	return d.quarantine
+}
+
+// RecordCrash makes the running items suspects, as a crash would. It takes effect at the next MustReopen.
+// now is the clock of the quarantine.
+func (d *DB) RecordCrash(now func() time.Time) {
+	d.quarantine = quarantine.Open(quarantine.Options{
+		FS: d.disk, Path: "quarantine", Now: now, Logger: slog.New(slog.DiscardHandler), IsAfterCrash: true,
+	})
 }
 
 func (d *DB) open() {

@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/quarantine"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
 )
 
 // State is the state of a job on this node.
@@ -218,13 +220,29 @@ func (r *runner) guardPass(p Plan) func(context.Context) (int64, error) {
 		return p.Pass
 	}
 	return func(ctx context.Context) (int64, error) {
-		guard := r.options.DB.Guard("job " + r.job.Name)
+		guard := newPassGuard(r.options.DB, r.job.Name)
 		if err := guard.Begin(quarantine.Item{}); err != nil {
 			return 0, err
 		}
 		defer guard.Done()
 		return p.Pass(ctx)
 	}
+}
+
+// A passGuard guards the passes of a job, each of which is the same item.
+type passGuard struct{ *quarantine.Guard }
+
+func newPassGuard(db *database.DB, jobName string) passGuard {
+	return passGuard{db.Guard("job " + jobName)}
+}
+
+// sleep waits within a pass. A crash during that time has another cause, and does not count against the job.
+func (g passGuard) sleep(ctx context.Context, d time.Duration) error {
+	g.Pause()
+	if err := retry.Sleep(ctx, d); err != nil {
+		return err
+	}
+	return g.Begin(quarantine.Item{})
 }
 
 // logAttrs returns the log attributes for an error. They include the task name if the job has many

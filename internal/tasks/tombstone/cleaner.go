@@ -6,7 +6,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -74,8 +73,10 @@ func (c *Cleaner) IsIdle() (idle bool, err error) {
 
 // RemoveBacklog removes the tombstones of deletes before the given time that all consumers have seen,
 // if there are many. It is meant for a database that was just opened: the first Pass removes nothing,
-// and a process that keeps restarting never reaches the second.
-func (c *Cleaner) RemoveBacklog(ctx context.Context, before time.Time) (removed int, err error) {
+// and a process that keeps restarting never reaches the second. It calls sleep to wait for the consumers.
+func (c *Cleaner) RemoveBacklog(
+	ctx context.Context, before time.Time, sleep func(context.Context, time.Duration) error,
+) (removed int, err error) {
 	var count int
 	var lastEtag int64
 	err = c.DB.View(func(tx *storage.ReadTx) error {
@@ -91,7 +92,7 @@ func (c *Cleaner) RemoveBacklog(ctx context.Context, before time.Time) (removed 
 	if err != nil || count < backlogMin {
 		return 0, err
 	}
-	if err := retry.Sleep(ctx, backlogDelay); err != nil {
+	if err := sleep(ctx, backlogDelay); err != nil {
 		return 0, err
 	}
 	return c.DB.CleanTombstones(ctx, lastEtag)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -79,7 +80,7 @@ func TestCleaner_RemovesBacklogOfEarlierProcesses(t *testing.T) {
 		wantRemoved := func(before time.Time, want int) {
 			t.Helper()
 			cleaner := tombstone.Cleaner{DB: db.DB}
-			if got, err := cleaner.RemoveBacklog(t.Context(), before); got != want || err != nil {
+			if got, err := cleaner.RemoveBacklog(t.Context(), before, retry.Sleep); got != want || err != nil {
 				t.Errorf("RemoveBacklog = %d, %v; want %d", got, err, want)
 			}
 		}
