@@ -3,6 +3,7 @@ package api_test
 import (
 	"bufio"
 	"encoding/json"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,9 @@ func TestTraffic(t *testing.T) {
 			var roundTrip apitest.RoundTrip
 			if err := json.Unmarshal(lines.Bytes(), &roundTrip); err != nil {
 				t.Fatalf("%s: %v", name, err)
+			}
+			if roundTrip.Method == "Put" { // The server accepts this spelling of the Node.js client.
+				roundTrip.Method = http.MethodPut
 			}
 			count++
 			for _, problem := range c.Check(&roundTrip) {
