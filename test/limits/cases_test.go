@@ -108,6 +108,8 @@ func importCases() []testCase {
 		},
 		{name: "import columns", target: target + "&format=csv", body: list("", "c#", "\n1\n"), mayBeRefused: true},
 		{name: "import a long column name", target: target + "&format=csv", body: random("a,", "\n1,2\n"), mayBeRefused: true, isInvalid: true},
+		{name: "import a deep column path", target: target + "&format=csv", body: repeated("a,", "b", ".", "\n1,2\n"), mayBeRefused: true, isInvalid: true},
+		{name: "import a column name with escapes", target: target + "&format=csv", body: repeated("a,", "abc", "\x01", "\n1,2\n"), mayBeRefused: true, isInvalid: true},
 		{name: "import a line of text", target: target, body: random("", ""), mayBeRefused: true, isInvalid: true},
 		{
 			name: "import nested columns", target: target + "&format=csv", mayBeRefused: true,

@@ -30,26 +30,24 @@ func parseColumn(column string) ([]string, error) {
 	for {
 		name, quoted, after, ok := cutName(rest)
 		if !ok {
-			return nil, &HeaderError{Column: column, Msg: "a quote is not closed, or text follows the closing quote"}
+			return nil, newHeaderError(column, "a quote is not closed, or text follows the closing quote")
 		}
 		if name == "" && !quoted {
-			return nil, &HeaderError{Column: column, Msg: "a name is empty (an empty name is written '')"}
+			return nil, newHeaderError(column, "a name is empty (an empty name is written '')")
 		}
 		if len(path) == 0 && !quoted && name[0] == '@' && name != metadataName {
-			return nil, &HeaderError{
-				Column: column, Msg: "only @id, @collection and @metadata can begin with @ (put other such property names in single quotes)",
-			}
+			return nil, newHeaderError(column,
+				"only @id, @collection and @metadata can begin with @ (put other such property names in single quotes)")
 		}
 		path = append(path, name)
+		if len(path) >= jsondoc.DepthMax {
+			return nil, newHeaderError(column, "the path is too deep")
+		}
 		if after == "" {
-			break
+			return path, nil
 		}
 		rest = after[1:] // skip the dot
 	}
-	if len(path) >= jsondoc.DepthMax {
-		return nil, &HeaderError{Column: column, Msg: "the path is too deep"}
-	}
-	return path, nil
 }
 
 // cutName cuts the first name off a path, and removes its single quotes. The remainder is either
@@ -63,19 +61,16 @@ func cutName(path string) (name string, quoted bool, after string, ok bool) {
 		}
 		return path[:i], false, path[i:], true
 	}
-	var b strings.Builder
 	for i := 1; i < len(path); i++ {
 		if path[i] != '\'' {
-			b.WriteByte(path[i])
 			continue
 		}
 		if i+1 < len(path) && path[i+1] == '\'' {
-			b.WriteByte('\'')
 			i++
 			continue
 		}
 		after = path[i+1:]
-		return b.String(), true, after, after == "" || after[0] == '.'
+		return strings.ReplaceAll(path[1:i], "''", "'"), true, after, after == "" || after[0] == '.'
 	}
 	return "", true, "", false
 }
@@ -272,7 +267,7 @@ func NewColumns(names ...string) (*Columns, error) {
 		}
 		column := formatColumn(path)
 		if c.has(column) {
-			return nil, &HeaderError{Column: name, Msg: "is listed twice"}
+			return nil, newHeaderError(name, "is listed twice")
 		}
 		c.add(column)
 	}

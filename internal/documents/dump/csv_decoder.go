@@ -25,6 +25,7 @@ type csvDecoder struct {
 
 	// root is the tree of the fields that the columns fill.
 	root      fieldNode
+	keyBytes  int       // the length of all keys in root, which the JSON text of a row may repeat
 	columns   []*column // nil until the header has been read
 	footerOff int64     // offset of a last row of totals, from which all text is skipped; 0 if there is none
 
@@ -58,6 +59,7 @@ func (d *csvDecoder) begin() error {
 		return err
 	}
 	d.columns = columns
+	d.keyBytes = d.root.keyBytes()
 	return d.findTypes()
 }
 
@@ -136,9 +138,15 @@ func (d *csvDecoder) consume(keep bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	isLarge := len(text) >= backpressure.SpillBytes
-	if isLarge && escapedBytes(text) > int64(d.opts.ItemBytesMax) {
-		return nil, tooLarge(d.opts.ItemBytesMax)
+	isLarge := len(text)+d.keyBytes >= backpressure.SpillBytes
+	if isLarge {
+		valueBytes := escapedBytes(text)
+		if valueBytes > int64(d.opts.ItemBytesMax) {
+			return nil, tooLarge(d.opts.ItemBytesMax)
+		}
+		if err := d.text.memory.ReserveItem(valueBytes + int64(d.keyBytes)); err != nil {
+			return nil, asBadItemIfNeverFits(err)
+		}
 	}
 	body, err := d.convert(text, isUnterminated)
 	if isLarge {
@@ -203,7 +211,8 @@ func (d *csvDecoder) convert(text []byte, unterminated bool) ([]byte, error) {
 		reason = d.checkCells(unterminated)
 	}
 	if reason == "" {
-		d.json = resetBuffer(d.json, len(text))
+		punctuationBytes := len("{}") + len(d.columns)*len(`"",`)
+		d.json = resetBuffer(d.json, len(text)+d.keyBytes+punctuationBytes)
 		_, reason = d.appendChildren(&d.root)
 	}
 	if reason != "" {

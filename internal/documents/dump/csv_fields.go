@@ -37,8 +37,10 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 		if header == "" {
 			continue
 		}
-		if lower := unicode15.ToLower(header); lower == idName || lower == collectionName {
-			header = lower
+		if len(header) <= nameBytesMax { // ToLower would copy a long name.
+			if lower := unicode15.ToLower(header); lower == idName || lower == collectionName {
+				header = lower
+			}
 		}
 		names, err := parseColumn(header)
 		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax-1 {
@@ -109,12 +111,21 @@ func splitIndexes(path []pathStep) (split []pathStep) {
 	return split
 }
 
-// pathText formats a path as a header that is read back as that path.
+// pathText formats a path as a header that is read back as that path. A name may take a large share
+// of the node's memory, so pathText copies it at most once.
 func pathText(path []pathStep) string {
 	if len(path) == 2 && path[0].name == metadataName && (path[1].name == idName || path[1].name == collectionName) {
 		return path[1].name
 	}
+	if len(path) == 1 && !path[0].isIndex && !isQuotedStep(path[0].name, true) {
+		return path[0].name
+	}
+	n := 0
+	for _, s := range path {
+		n += len(s.name) + strings.Count(s.name, "'") + len("[9999]")
+	}
 	var b strings.Builder
+	b.Grow(n)
 	for i, s := range path {
 		if s.isIndex {
 			b.WriteString("[" + strconv.Itoa(s.index) + "]")
@@ -123,13 +134,37 @@ func pathText(path []pathStep) string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
-		if needsSingleQuotes(s.name, i == 0) || strings.HasSuffix(s.name, "]") && indexPattern.MatchString(s.name) {
-			b.WriteString("'" + strings.ReplaceAll(s.name, "'", "''") + "'")
-		} else {
+		if !isQuotedStep(s.name, i == 0) {
 			b.WriteString(s.name)
+			continue
+		}
+		b.WriteByte('\'')
+		for part := range strings.SplitAfterSeq(s.name, "'") {
+			// The quote doubles the one that ends the part, or closes the name after the last part.
+			b.WriteString(part)
+			b.WriteByte('\'')
 		}
 	}
 	return b.String()
+}
+
+// isQuotedStep reports whether pathText writes a name in single quotes.
+func isQuotedStep(name string, outermost bool) bool {
+	return needsSingleQuotes(name, outermost) || strings.HasSuffix(name, "]") && indexPattern.MatchString(name)
+}
+
+// keyBytesMax returns an upper bound for the length of the key of a fieldNode with the given name.
+func keyBytesMax[Text string | []byte](name Text) int {
+	n := len(name) + len(`"":`)
+	for i := range len(name) {
+		switch c := name[i]; {
+		case c == '"' || c == '\\' || c == '\t' || c == '\n' || c == '\r':
+			n++
+		case c < ' ':
+			n += len("u0000")
+		}
+	}
+	return n
 }
 
 // fieldNode is a field in the tree that the columns define. A node may have both a column and
@@ -148,7 +183,7 @@ func (n *fieldNode) add(path []pathStep, c *column) error {
 		child := n.byStep[s]
 		if child == nil {
 			if len(n.children) > 0 && n.children[0].isIndex != s.isIndex {
-				return &HeaderError{Column: c.name, Msg: "two columns use the same field as an array and as an object (rename one of them)"}
+				return newHeaderError(c.name, "two columns use the same field as an array and as an object (rename one of them)")
 			}
 			child = &fieldNode{pathStep: s}
 			if n.byStep == nil {
@@ -159,7 +194,7 @@ func (n *fieldNode) add(path []pathStep, c *column) error {
 			if s.isIndex {
 				at, _ = slices.BinarySearchFunc(n.children, s.index, func(n *fieldNode, index int) int { return cmp.Compare(n.index, index) })
 			} else {
-				child.key = append(jsondoc.AppendString(nil, s.name), ':')
+				child.key = append(jsondoc.AppendString(make([]byte, 0, keyBytesMax(s.name)), s.name), ':')
 			}
 			n.children = slices.Insert(n.children, at, child)
 		}
@@ -167,6 +202,15 @@ func (n *fieldNode) add(path []pathStep, c *column) error {
 	}
 	n.column = c
 	return nil
+}
+
+// keyBytes returns the total length of the keys below n.
+func (n *fieldNode) keyBytes() int {
+	total := 0
+	for _, child := range n.children {
+		total += len(child.key) + child.keyBytes()
+	}
+	return total
 }
 
 // appendChildren appends to d.json the object or array formed by n's children, and reports whether

@@ -59,10 +59,10 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if tooBig {
 		return nil, &SyntaxError{At: at, Msg: "the header exceeds the maximum item size"}
 	}
-	if err := d.text.memory.ReserveItem(transientHeaderCopies * int64(n)); err != nil {
+	text := d.text.buffered()[:n]
+	if err := d.text.memory.ReserveItem(transientHeaderBytes(text)); err != nil {
 		return nil, err
 	}
-	text := d.text.buffered()[:n]
 	d.skipsSpaces = !d.copyEscapes && hasSpaceAfterDelimiters(text, d.delimiter)
 	if reason := d.row.split(text, d.dialect); reason != "" {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
@@ -82,7 +82,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		d.layout.headerLine, d.layout.quotedHeader = at.Line, !d.isSheet && !slices.Contains(d.row.quoted, false)
 		for i, text := range d.row.cells {
 			if headers[i] = d.decodeHeaderCell(text); !utf8.ValidString(headers[i]) {
-				return nil, &HeaderError{Column: headers[i], Msg: "is not UTF-8 (set the encoding, such as windows-1252)"}
+				return nil, newHeaderError(headers[i], "is not UTF-8 (set the encoding, such as windows-1252)")
 			}
 		}
 		d.text.advance(n)
@@ -91,22 +91,26 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	return d.nameColumns(headers)
 }
 
-// transientHeaderCopies is the number of temporary copies of the header that are live at once.
-const transientHeaderCopies = 2
+// transientHeaderBytes returns the size of the temporary copies of a header: its decoded cells, and
+// the text of any paths that have several names.
+func transientHeaderBytes(text []byte) int64 {
+	if bytes.Contains(text, []byte(".")) {
+		return 2 * int64(len(text))
+	}
+	return int64(len(text))
+}
 
-// columnBytes estimates the memory of the columns and fields that the cells of a header define.
+// columnBytes estimates the memory of the columns and fields that the cells of a header define. Each
+// has its header and its JSON key. addColumn reserves a name that differs from the header.
 func columnBytes(cells [][]byte) (n int64) {
-	const (
-		nameCopies = 2   // the header and the JSON key; addColumn reserves a name that differs from the header
-		stepBytes  = 640 // a fieldNode with its map, and the steps of its paths
-	)
+	const stepBytes = 640 // a fieldNode with its map, and the steps of its paths
 	for _, text := range cells {
 		// findArrays copies the path once for each index.
 		indexes := min(bytes.Count(text, []byte("[")), jsondoc.DepthMax)
 		steps := 1 + min(bytes.Count(text, []byte("."))+indexes, jsondoc.DepthMax)
-		n += int64(len(text))*int64(nameCopies+indexes) + int64(steps)*stepBytes
+		n += int64(len(text))*int64(1+indexes) + int64(keyBytesMax(text)) + int64(steps)*stepBytes
 		if bytes.HasPrefix(text, []byte("'")) || bytes.Contains(text, []byte(".'")) {
-			n += int64(len(text)) * 5 / 4 // cutName copies a name in single quotes into a growing buffer.
+			n += int64(len(text)) // decodeHeaderCell or cutName may copy a name in single quotes.
 		}
 	}
 	return n
@@ -136,7 +140,7 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	if d.layout.exact || d.layout.quotedHeader && hasPrefix(text, []byte{'='}) {
 		return string(text)
 	}
-	if _, _, _, closed := cutName(string(text)); !closed && isEscapedFormula(text) {
+	if isEscapedFormula(text) && hasUnclosedQuote(string(text)) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
 			d.layout.decimalComma = true // Rookery's export for spreadsheets pairs semicolons with decimal commas
 		}
@@ -144,6 +148,12 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	}
 	text, _ = cell.UnwrapFormula(text)
 	return string(text)
+}
+
+// hasUnclosedQuote reports whether a path starts with a single quote that encloses no name.
+func hasUnclosedQuote(path string) bool {
+	_, _, _, closed := cutName(path)
+	return !closed
 }
 
 // isEscapedFormula reports whether a cell starts with an apostrophe that keeps a spreadsheet from
@@ -173,12 +183,13 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 		return nil, err
 	}
 	fields := fieldNames{inHeaders: map[string]bool{}, assigned: map[string]bool{}, lastSuffix: map[string]int{}}
-	for _, path := range paths {
-		fields.inHeaders[pathText(path)] = true
+	for i, path := range paths {
+		names[i] = pathText(path)
+		fields.inHeaders[names[i]] = true
 	}
 	seen := map[string]bool{"": true}
 	for i, c := range columns {
-		if err := d.addColumn(c, paths[i], &fields); err != nil {
+		if err := d.addColumn(c, paths[i], names[i], &fields); err != nil {
 			return nil, err
 		}
 		if seen[c.header] {
@@ -196,9 +207,10 @@ type fieldNames struct {
 	lastSuffix          map[string]int // the last suffix used for each field
 }
 
-// withUniqueSuffix appends to the last name of path the next numeric suffix that no column uses.
-func (f *fieldNames) withUniqueSuffix(path []pathStep) []pathStep {
-	base, last := pathText(path), len(path)-1
+// addUniqueSuffix appends to the last name of path the next numeric suffix that no column uses. base
+// is the text of the path before the change, and the result is its text afterward.
+func (f *fieldNames) addUniqueSuffix(path []pathStep, base string) string {
+	last := len(path) - 1
 	for path[last].isIndex {
 		last--
 	}
@@ -206,31 +218,35 @@ func (f *fieldNames) withUniqueSuffix(path []pathStep) []pathStep {
 		f.lastSuffix[base] = max(f.lastSuffix[base], 1) + 1
 		path[last].name = name + "_" + strconv.Itoa(f.lastSuffix[base])
 		if text := pathText(path); !f.inHeaders[text] && !f.assigned[text] {
-			return path
+			return text
 		}
 	}
 }
 
-// addColumn assigns c its final field name, and inserts it into the tree of fields.
-func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) error {
+// addColumn assigns c its final field name, and inserts it into the tree of fields. name is the text
+// of path.
+func (d *csvDecoder) addColumn(c *column, path []pathStep, name string, fields *fieldNames) error {
 	if c.givenType == Skip {
 		return nil
 	}
 	if c.unnamed = path == nil; c.unnamed {
-		if path = []pathStep{{name: "Column" + strconv.Itoa(c.index+1)}}; fields.inHeaders[pathText(path)] {
-			path = fields.withUniqueSuffix(path)
+		name = "Column" + strconv.Itoa(c.index+1)
+		path = []pathStep{{name: name}}
+		if fields.inHeaders[name] {
+			name = fields.addUniqueSuffix(path, name)
 		}
 	}
-	if fields.assigned[pathText(path)] {
+	if fields.assigned[name] {
 		if c.renamed || path[0].name == metadataName {
-			return &HeaderError{Column: c.name, Msg: fmt.Sprintf("is listed twice (rename or skip column #%d)", c.index+1)}
+			return newHeaderError(c.name, fmt.Sprintf("is listed twice (rename or skip column #%d)", c.index+1))
 		}
-		c.duplicateHeader, path = c.header, fields.withUniqueSuffix(path)
+		c.duplicateHeader = c.header
+		name = fields.addUniqueSuffix(path, name)
 	}
-	if name := pathText(path); name != c.name { // Otherwise the name shares the memory of the header.
+	if name != c.name { // Otherwise the name shares the memory of the header.
 		copies := int64(1)
 		if c.duplicateHeader != "" {
-			copies = 3 // withUniqueSuffix has made two more.
+			copies = 3 // The name without the suffix, and the last step with it, are copies too.
 		}
 		if err := d.text.memory.AdjustBuffers(copies * int64(len(name))); err != nil {
 			return err

@@ -1,7 +1,9 @@
 package dump_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"runtime"
 	"strings"
 	"testing"
@@ -42,6 +44,70 @@ func TestTable_ReservesMemoryOfColumns(t *testing.T) {
 	}
 }
 
+// Garbage counts too, because a few copies of a long name fill a node before the collector frees them.
+func TestTable_ReservesCopiesOfLongName(t *testing.T) {
+	tiertest.Medium(t)
+	const (
+		headerBytes = 7 << 20
+		// The window doubles up to 8 MiB and is released again. The sample is split once.
+		otherBytes = 16<<20 + 4<<20
+	)
+	long := func(part string) string { return strings.Repeat(part, headerBytes/len(part)) }
+	for name, header := range map[string]string{
+		"mixed case":         long("aB"),
+		"quotes":             `"` + long(`a""`) + `"`,
+		"single quotes":      "'" + long("aB") + ".'",
+		"apostrophes":        long("a'"),
+		"a formula":          "'=" + long("aB"),
+		"a sentence":         long("aB") + ". And more",
+		"a path":             long("aB") + ".c",
+		"too deep a path":    long("a."),
+		"backslashes":        long(`a\`),
+		"control characters": long("abc\x01"),
+	} {
+		account := memory.NewBudget(memory.BudgetOptions{LimitBytes: 4 << 30}).Open(memory.Holder{Kind: memory.Request})
+		input := backpressure.NewInput(memory.NewContext(t.Context(), account), func() error { return nil })
+		r := open(t, strings.NewReader("a,"+header+"\n"), options{Format: dump.CSV, Memory: input})
+		var err error
+		allocatedBytes := measureAllocatedBytes(func() { _, err = r.Next() })
+		if isRead := errors.Is(err, io.EOF); isRead == (name == "too deep a path") {
+			t.Errorf("%s: got the error %v", name, err)
+		}
+		if got := int64(allocatedBytes) - otherBytes; got > account.HeldBytes() {
+			t.Errorf("%s: %d MiB are reserved for %d", name, account.HeldBytes()>>20, got>>20)
+		}
+		input.Close()
+	}
+}
+
+// The document of a short row repeats the names of the header, so it may be large.
+func TestTable_ReservesRowBeforeCopyingLongName(t *testing.T) {
+	tiertest.Medium(t)
+	const headerBytes = 7 << 20
+	budget := memory.NewBudget(memory.BudgetOptions{LimitBytes: 256 << 20})
+	account := budget.Open(memory.Holder{Kind: memory.Request})
+	errMustWait := errors.New("the import must wait for memory")
+	input := backpressure.NewInput(memory.NewContext(t.Context(), account), func() error { return errMustWait })
+	defer input.Close()
+	r := open(t, strings.NewReader("a,"+strings.Repeat("b", headerBytes)+"\n1,2\n3,4\n5,6\n"), options{Format: dump.CSV, Memory: input})
+	var err error
+	next := func() {
+		_, err = r.Next()
+		input.DiscardItem()
+	}
+	next()
+	if got := measureAllocatedBytes(next); err != nil || got > headerBytes*5/2 {
+		t.Errorf("a row allocates %d MiB with the error %v, want only its text and its document", got>>20, err)
+	}
+
+	other := budget.Open(memory.Holder{Kind: memory.Request})
+	defer other.Close()
+	other.ForceGrow(256 << 20)
+	if got := measureAllocatedBytes(next); !errors.Is(err, errMustWait) || got > headerBytes/2 {
+		t.Errorf("without free memory, a row allocates %d MiB with the error %v", got>>20, err)
+	}
+}
+
 // A file without line breaks is read as a header, and may be as large as a request.
 func TestTable_AcceptsHeaderOfLargestRequest(t *testing.T) {
 	tiertest.Medium(t)
@@ -73,6 +139,17 @@ func TestHeaderError_ShortensLongName(t *testing.T) {
 	_, err := read(t, name+"[0],"+name+".b\n1,2\n", options{Format: dump.CSV})
 	if err == nil || len(err.Error()) > 200 || !strings.Contains(err.Error(), "as an array and as an object") {
 		t.Errorf("got the error %v, want a short one with the reason", err)
+	}
+}
+
+// A failed import keeps its error long after it has released its memory.
+func TestHeaderError_DoesNotKeepLongName(t *testing.T) {
+	name := strings.Repeat("c", 8<<10)
+	for _, header := range []string{strings.Repeat("c.", 4<<10), name + "[0]," + name + ".b", "@metadata." + name + ",@metadata." + name} {
+		_, err := read(t, header+"\n1,2\n", options{Format: dump.CSV})
+		if e, ok := errors.AsType[*dump.HeaderError](err); !ok || len(e.Column) > 2<<10 {
+			t.Errorf("%.20s: got the error %v, want a HeaderError with a shortened name", header, err)
+		}
 	}
 }
 

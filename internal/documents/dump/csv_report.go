@@ -61,7 +61,8 @@ func (d *csvDecoder) describe(report *Report) {
 	report.Warnings = slices.Concat(report.Warnings, skipped, fileWarnings, truncateMessages(warnings))
 }
 
-// truncateName shortens a very long name for the report, which outlives the memory of the import.
+// truncateName shortens a very long name for a report or an error, which outlives the memory of the
+// import.
 func truncateName(name string) string {
 	const bytesMax = 1 << 10
 	if len(name) <= bytesMax {

@@ -98,8 +98,12 @@ func (e *RowError) Kind() fault.Kind { return fault.Invalid }
 // HeaderError reports a column, in a CSV header or in a list of columns, that does not name a valid
 // field.
 type HeaderError struct {
-	Column string
+	Column string // shortened if it is very long
 	Msg    string
+}
+
+func newHeaderError(column, msg string) *HeaderError {
+	return &HeaderError{Column: truncateName(column), Msg: msg}
 }
 
 func (e *HeaderError) Error() string { return fmt.Sprintf("column %s: %s", quote(e.Column), e.Msg) }

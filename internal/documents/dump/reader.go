@@ -155,7 +155,7 @@ func (r *Reader) step() (Item, error) {
 		return Item{}, nil
 	}
 	if err == nil {
-		err = r.reserveItem(body)
+		err = asBadItemIfNeverFits(r.opts.Memory.ReserveJSON(body))
 	}
 	if err == nil {
 		err = r.parseItem(&item, body)
@@ -168,9 +168,9 @@ func (r *Reader) step() (Item, error) {
 	return item, err
 }
 
-// reserveItem reserves the memory for the item with the given text. One that can never fit is a bad item.
-func (r *Reader) reserveItem(body []byte) error {
-	err := r.opts.Memory.ReserveJSON(body)
+// asBadItemIfNeverFits converts the error of a reservation for an item. An item that can never fit is
+// a bad item, whereas other errors end the stream.
+func asBadItemIfNeverFits(err error) error {
 	if _, neverFits := errors.AsType[*memory.LimitError](err); neverFits {
 		return &badItemError{err}
 	}
