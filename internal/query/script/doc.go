@@ -12,10 +12,10 @@
 // Any user can send a script, so every script is treated as hostile. The limits are in limits.go.
 // The engine counts steps, which are loop branches and calls, down to zero. The step and time
 // limits are checked only when that counter reaches zero, so there is no cost in between; a timer
-// zeroes the counter when the time is up. The prelude (prelude.js) is a script that each runtime
-// runs once, before any other. It wraps the built-in functions that do not count steps in guards,
-// which reject inputs that would take too long. It also freezes all state that one run could leave
-// behind for the next. A runtime whose script was stopped is discarded. Scripts have no eval,
+// (timer.go) zeroes the counter when the time is up. The prelude (prelude.js) is a script that each
+// runtime runs once, before any other. It wraps the built-in functions that do not count steps in
+// guards, which reject inputs that would take too long. It also freezes all state that one run could
+// leave behind for the next. A runtime whose script was stopped is discarded. Scripts have no eval,
 // modules, files, network or timers, and the caller supplies the values of Date and Math.random.
 //
 // Scripts access documents through lazy objects (object.go). A read converts a single value from

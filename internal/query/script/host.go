@@ -165,7 +165,7 @@ func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 	// This call has decremented the engine's step counter. Undo that, because the call is not a
 	// step of the script.
 	*r.stepCounter()++
-	if rn.visits++; rn.visits%visitsPerCheckMax == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
+	if rn.visits++; rn.visits%visitsPerCheckMax == 0 && (rn.hasTimedOut() || rn.ctx.Err() != nil) {
 		return r.throwFatal(rn.checkStop().Error())
 	}
 	return r.dup(args[1])

@@ -200,6 +200,6 @@ func TestRun_StopsAtTimeLimit(t *testing.T) {
 	}
 	wantTimeout(`for (;;) {}`)
 	wantTimeout(`/(a+)+$/.test("a".repeat(60) + "b")`)
-	wantTimeout(`for (;;) "x".repeat(1e6).split("")`) // few steps, but each is slow
+	wantTimeout(`for (;;) "x".repeat(2e5).split("")`) // few steps, but each is slow
 	wantCleanRuntime(t, e)
 }

@@ -11,7 +11,8 @@ type Limits struct {
 	// loops over large arrays.
 	Steps int
 	// Time limits the duration of a run, including host calls. The default is 1 s. A patch that
-	// runs inside a database's write transaction blocks all other writes for that long.
+	// runs inside a database's write transaction blocks all other writes for that long. Unless the
+	// run is urgent, one stall in the first half of that time uses at most that half.
 	Time time.Duration
 	// MemoryBytes limits the memory that the engine allocates for a run, in addition to its own
 	// needs. The default is 32 MiB. The minimum is 256 KiB, which the engine needs to report the
@@ -82,7 +83,7 @@ const (
 	// allows 100 such calls, which is at most 100 ms of matching.
 	regexpSteps = 100
 	// interruptInterval is the interval at which a run that has timed out is interrupted, until it
-	// stops.
+	// stops. The timer also polls a stalled run for progress at this interval.
 	interruptInterval = 5 * time.Millisecond
 
 	// backgroundYieldMax is how long a background run yields to other runs. It is short because the

@@ -104,7 +104,7 @@ func (p *printer) checkLimits() error {
 		rn.stopErr = rn.limitError(ResultBytes)
 		return rn.stopErr
 	}
-	if p.valueCount++; p.valueCount%1024 == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
+	if p.valueCount++; p.valueCount%1024 == 0 && (rn.hasTimedOut() || rn.ctx.Err() != nil) {
 		return rn.checkStop()
 	}
 	return p.reserve(0)

@@ -78,7 +78,8 @@ type run struct {
 	// plus one, so that a run may use exactly Limits.Steps. stepsGranted is the value to which the
 	// counter was set.
 	stepsLeft, stepsGranted int
-	timedOut                atomic.Bool // set by the timer
+	timedOut                atomic.Bool  // set by the timer
+	timeChecks              atomic.Int64 // calls of hasTimedOut, which show the timer that the run makes progress
 
 	// objects holds the state of each lazy object; see runtime.lookupLazy. Index 0 is unused.
 	objects []lazyObject
@@ -172,50 +173,6 @@ func (rn *run) end() {
 	r.shrink()
 }
 
-// startTimer starts the timer that interrupts the run soon after its time limit. The caller must
-// call stop when the run ends.
-//
-// The engine checks the limits when its step counter reaches zero, so the timer zeroes the counter.
-// It does so repeatedly, because a concurrent write by the engine may overwrite the zero. The
-// counter is the only word of the engine's memory that two goroutines write.
-func (rn *run) startTimer() (stop func()) {
-	done := make(chan struct{})
-	counter := rn.runtime.stepCounter()
-	ended := make(chan struct{})
-	timer := time.AfterFunc(rn.limits.Time, func() {
-		defer close(ended)
-		rn.timedOut.Store(true)
-		tick := time.NewTicker(interruptInterval)
-		defer tick.Stop()
-		for {
-			atomic.StoreInt32(counter, 0)
-			select {
-			case <-done:
-				return
-			case <-tick.C:
-			}
-		}
-	})
-	// A few slow steps can delay the next check of the context until the time limit. If that limit
-	// is long, cancellation fires the timer early. Other runs avoid the cost of watching the context.
-	stopWatching := func() bool { return false }
-	if rn.limits.Time > timeDefault {
-		stopWatching = context.AfterFunc(rn.ctx, func() {
-			if timer.Stop() {
-				timer.Reset(0)
-			}
-		})
-	}
-	return func() {
-		stopWatching()
-		if timer.Stop() {
-			return
-		}
-		close(done)
-		<-ended
-	}
-}
-
 // interrupt is the engine's interrupt handler. The engine calls it when the step counter reaches
 // zero, and periodically during regular expression matching. A nonzero result stops the script with
 // an uncatchable exception.
@@ -249,7 +206,7 @@ func (rn *run) checkStop() error {
 	case rn.stopErr != nil:
 	case rn.ctx.Err() != nil:
 		rn.stopErr = context.Cause(rn.ctx)
-	case rn.timedOut.Load():
+	case rn.hasTimedOut():
 		rn.stopErr = rn.limitError(Time)
 	case rn.stepsLeft <= 0:
 		rn.stopErr = rn.limitError(Steps)
