@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -40,8 +41,8 @@ func parseColumn(column string) ([]string, error) {
 				"only @id, @collection and @metadata can begin with @ (put other such property names in single quotes)")
 		}
 		path = append(path, name)
-		if len(path) >= jsondoc.DepthMax {
-			return nil, newHeaderError(column, "the path is too deep")
+		if len(path) > jsondoc.DepthMax {
+			return nil, newHeaderError(column, fmt.Sprintf("the path is too deep, with more than %d names", jsondoc.DepthMax))
 		}
 		if after == "" {
 			return path, nil

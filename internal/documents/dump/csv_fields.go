@@ -43,7 +43,7 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 			}
 		}
 		names, err := parseColumn(header)
-		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax-1 {
+		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax {
 			return nil, err
 		}
 		if err != nil || !exact && len(names) > 1 && header[0] != '\'' && !strings.Contains(header, ".'") && prosePattern.MatchString(header) {

@@ -1,6 +1,7 @@
 package dump_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/backpressure"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/dump"
@@ -164,4 +166,61 @@ func measureLiveBytes(fn func()) int64 {
 	before := read()
 	fn()
 	return read() - before
+}
+
+// The command line and the Studio pass the Header of a report back as an option.
+func TestTable_ReportsLongHeadersAsValidOptions(t *testing.T) {
+	name := strings.Repeat("c", 1<<10)
+	file := name + "," + name + "a," + name + "b\n1,2,3\n"
+	r := open(t, strings.NewReader(file), options{Format: dump.CSV})
+	_, err := readRest(r)
+	check(t, err)
+	for i, want := range []string{name, "#2", "#3"} {
+		header := r.Report().Columns[i].Header
+		if header != want {
+			t.Errorf("column %d has the header %q, want %q", i+1, header, want)
+		}
+		retyped := open(t, strings.NewReader(file), options{Format: dump.CSV, Columns: []dump.ColumnOption{{Header: header, Type: dump.Text}}})
+		if _, err := readRest(retyped); err != nil || retyped.Report().Columns[i].Type != dump.Text {
+			t.Errorf("the option for column %d has no effect, with the error %v", i+1, err)
+		}
+	}
+}
+
+func TestTable_WarnsOfColumnsNestedInID(t *testing.T) {
+	for header, wantWarning := range map[string]bool{
+		"@metadata.@id.x": true, "@metadata.@collection.x": true,
+		"@metadata.@id": false, "@metadata.@identity.x": false,
+	} {
+		r := open(t, strings.NewReader("a,"+header+"\nb,c\n"), options{Format: dump.CSV})
+		_, err := readRest(r)
+		warnings := strings.Join(r.Report().Warnings, "\n")
+		if err != nil || strings.Contains(warnings, "cannot have nested fields") != wantWarning {
+			t.Errorf("%s gives the error %v and the warnings %q", header, err, warnings)
+		}
+	}
+}
+
+func TestCSV_ExportsOfUnusualDocumentsRoundTrip(t *testing.T) {
+	const metadata = `{"@metadata":{"@id":"d","@collection":"C"},`
+	for name, doc := range map[string]string{
+		"the greatest depth":            metadata + strings.Repeat(`"a":{`, jsondoc.DepthMax-1) + `"a":1` + strings.Repeat("}", jsondoc.DepthMax),
+		"a control character in a name": metadata + `"a\u0001b":1}`,
+		"control characters in a value": metadata + `"a":"` + strings.Repeat(`\u0001`, 100) + `"}`,
+	} {
+		var columns dump.Columns
+		check(t, columns.AddFields(parse(t, doc)))
+		for _, delimiter := range []byte(",;\t|") {
+			file := writeWithColumns(t, delimiter, columns.Names(), doc)
+			r, err := dump.Open(bytes.NewReader(file), options{})
+			if err != nil {
+				t.Errorf("%s, delimiter %q: %v", name, delimiter, err)
+				continue
+			}
+			if item, err := r.Next(); err != nil || string(item.Doc.Text()) != doc {
+				t.Errorf("%s, delimiter %q: got %+v with the error %v", name, delimiter, item, err)
+			}
+			check(t, r.Close())
+		}
+	}
 }

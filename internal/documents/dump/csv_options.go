@@ -69,8 +69,8 @@ type ColumnOption struct {
 
 // Column reports how a CSV column is being read, with statistics about its cells so far.
 type Column struct {
-	// Header is the header as in the file, or a position such as "#3" if the header is empty or
-	// repeats an earlier one. It can be used as ColumnOption.Header.
+	// Header is the header as in the file, or a position such as "#3" if the header is empty,
+	// repeats an earlier one, or is very long. It can be used as ColumnOption.Header.
 	Header  string
 	Name    string // path of the field
 	Type    ColumnType

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
@@ -61,14 +62,28 @@ func (d *csvDecoder) describe(report *Report) {
 	report.Warnings = slices.Concat(report.Warnings, skipped, fileWarnings, truncateMessages(warnings))
 }
 
-// truncateName shortens a very long name for a report or an error, which outlives the memory of the
-// import.
+// reportedNameBytesMax limits a name in a report or an error, which outlives the memory of the import.
+const reportedNameBytesMax = 1 << 10
+
+// truncateName shortens a name to reportedNameBytesMax.
 func truncateName(name string) string {
-	const bytesMax = 1 << 10
-	if len(name) <= bytesMax {
+	if len(name) <= reportedNameBytesMax {
 		return name
 	}
-	return strings.ToValidUTF8(name[:bytesMax], "") + "…"
+	return strings.ToValidUTF8(name[:reportedNameBytesMax], "") + "…"
+}
+
+// reportedHeader returns a text by which a ColumnOption can refer to c. A shortened header would not do.
+func (c *column) reportedHeader() string {
+	if len(c.header) > reportedNameBytesMax {
+		return "#" + strconv.Itoa(c.index+1)
+	}
+	return c.header
+}
+
+// isNestedInIDOrCollection reports whether the field of c lies inside @id or @collection.
+func (c *column) isNestedInIDOrCollection() bool {
+	return strings.HasPrefix(c.name, metadataName+"."+idName+".") || strings.HasPrefix(c.name, metadataName+"."+collectionName+".")
 }
 
 // isPadding reports whether a column exists only because of a surplus delimiter.
@@ -137,7 +152,7 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 func (d *csvDecoder) describeColumn(c *column) Column {
 	stats := &c.stats
 	described := Column{
-		Header: truncateName(c.header), Name: truncateName(c.name), Type: c.conversion.typ,
+		Header: c.reportedHeader(), Name: truncateName(c.name), Type: c.conversion.typ,
 		Samples: slices.Clip(stats.distinctCells), Empty: stats.emptyCells, Misfits: stats.misfits.count,
 		Suggested: d.chooseConversion(c, stats.kinds).typ,
 	}
@@ -254,6 +269,8 @@ func (d *csvDecoder) columnNote(c *column) string {
 func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	stats := &c.stats
 	switch typ := c.conversion.typ; {
+	case c.givenType != Skip && c.isNestedInIDOrCollection():
+		return "its cells were not imported, because @id and @collection cannot have nested fields: rename the column"
 	case stats.misfits.count > 0 && typ == suggested:
 		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the "+
 			"column's type to text for one type in all documents",

@@ -91,12 +91,15 @@ func rejectOtherFormats(w *window) error {
 
 // rejectBinary returns a *FormatError if the file is not text, that is, if it has a control
 // character in its first line or many of them later. Up to about 3% of control characters after the
-// first line are tolerated as cell content.
+// first line are tolerated as cell content, and any number of them in an export with all columns.
 func rejectBinary(w *window) error {
 	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if w.endErr != nil && !errors.Is(w.endErr, io.EOF) && len(b) == 0 {
 		return asTruncated(w.endErr)
+	}
+	if len(b) > len(idName) && hasExactHeader(b, b[len(idName)]) {
+		return nil
 	}
 	controls, firstLineEnd := 0, bytes.IndexAny(b, "\r\n")
 	for i, c := range b {
@@ -107,7 +110,7 @@ func rejectBinary(w *window) error {
 			if err := rejectOtherFormats(w); err != nil {
 				return err
 			}
-			return &FormatError{Msg: "the file is not a text file", Hint: hintFormat}
+			return &FormatError{Msg: "the file is not a text file", Hint: hintFormat + "; for CSV with control characters, set the format"}
 		}
 	}
 	return nil

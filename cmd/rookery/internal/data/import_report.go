@@ -109,6 +109,7 @@ var optionPhrases = []struct{ phrase, flag string }{
 	{"column's type", "--column HEADER=TYPE"},
 	{"date order", "--date-order"},
 	{"decimal separator", "--decimal"},
+	{"set the format", "--format"},
 	{"set the delimiter", "--delimiter"},
 	{"set the encoding", "--encoding"},
 	{"header line", "--header"},
