@@ -77,7 +77,7 @@ func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, 
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
 	in.Limits = r.db.ScriptLimits.WithDefaults()
 	if in.Background = r.background; in.Background { // in a subscription, each run has only the per-run limit
-		return r.db.Scripts.Run(r.ctx, compiled, in)
+		return r.db.Scripts.RunWithRetries(r.ctx, compiled, in, nil)
 	}
 	r.spareSteps += int64(in.Limits.Steps)
 	budget := initialStepBudgetRuns*int64(in.Limits.Steps) + r.spareSteps

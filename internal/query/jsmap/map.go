@@ -80,7 +80,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 	}
 	h := host{mapCtx: mapCtx, itemID: item.ID}
 	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: fixedNow}
-	result, err := m.engine.Run(ctx, m.program.Program, in)
+	result, err := m.engine.RunWithRetries(ctx, m.program.Program, in, nil)
 	switch {
 	case h.err != nil:
 		return nil, h.err

@@ -77,7 +77,7 @@ func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 		}
 	}
 	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: r.options.Limits, Now: fixedNow}
-	result, err := r.engine.Run(context.Background(), r.keyProgram.Program, in)
+	result, err := r.engine.RunWithRetries(context.Background(), r.keyProgram.Program, in, nil)
 	if err != nil {
 		return dst, r.keyProgram.mapError(err)
 	}
@@ -106,7 +106,7 @@ func (r *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 	for i, row := range rows {
 		in.ExtraArgs[i].Doc = asDocument(row)
 	}
-	result, err := r.engine.Run(ctx, r.reduceProgram.Program, in)
+	result, err := r.engine.RunWithRetries(ctx, r.reduceProgram.Program, in, nil)
 	if err != nil {
 		return dst, r.reduceProgram.mapError(err)
 	}

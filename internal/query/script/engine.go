@@ -218,6 +218,24 @@ func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) 
 	return result, err
 }
 
+// RunWithRetries is like Run, but repeats a run that exceeds its time limit, up to
+// timeoutAttemptsMax runs in all. It is for callers that skip a document whose script fails. Of all
+// limits, only the time depends on more than the script and its input, so the next run may succeed.
+//
+// Before each repeated run, RunWithRetries calls reset, which must discard what in.Host has recorded.
+// reset may be nil if repeating the host's calls does no harm.
+func (e *Engine) RunWithRetries(ctx context.Context, p *Program, in Input, reset func()) (Result, error) {
+	for attempt := 1; ; attempt++ {
+		result, err := e.Run(ctx, p, in)
+		if !IsTimeout(err) || attempt == timeoutAttemptsMax {
+			return result, err
+		}
+		if reset != nil {
+			reset()
+		}
+	}
+}
+
 // getRuntime returns an idle runtime, or creates one.
 func (e *Engine) getRuntime() (*runtime, error) {
 	e.mu.Lock()

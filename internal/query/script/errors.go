@@ -102,6 +102,12 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("script stopped: over the limit on %s of %s", e.Limit, e.Value)
 }
 
+// IsTimeout reports whether err means that a script exceeded its time limit.
+func IsTimeout(err error) bool {
+	limit, ok := errors.AsType[*LimitError](err)
+	return ok && limit.Limit == Time
+}
+
 // UnavailableFunctionError reports a call of a function that is not available in the context in
 // which the script runs.
 type UnavailableFunctionError struct{ Name string }

@@ -86,6 +86,10 @@ const (
 	// stops. The timer also polls a stalled run for progress at this interval.
 	interruptInterval = 5 * time.Millisecond
 
+	// timeoutAttemptsMax is the number of runs after which Engine.RunWithRetries gives up. A script
+	// that is really too slow takes that many times its limit for each document.
+	timeoutAttemptsMax = 3
+
 	// backgroundYieldMax is how long a background run yields to other runs. It is short because the
 	// caller may hold a snapshot meanwhile.
 	backgroundYieldMax = 10 * time.Millisecond

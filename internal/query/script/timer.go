@@ -98,7 +98,7 @@ func (rn *run) interruptUntil(done <-chan struct{}) {
 	}
 }
 
-// hasTimedOut reports whether the run has exceeded its time limit.
+// hasTimedOut reports whether the run has exceeded its time limit. Each call counts as progress.
 func (rn *run) hasTimedOut() bool {
 	rn.timeChecks.Add(1)
 	return rn.timedOut.Load()

@@ -53,3 +53,47 @@ func TestRun_TimeLimitToleratesOneStall(t *testing.T) {
 		})
 	}
 }
+
+// stallingHost blocks for five seconds in each of its first calls.
+type stallingHost struct{ stalls int }
+
+func (h *stallingHost) Call(context.Context, string, []script.Value) (script.Value, error) {
+	if h.stalls > 0 {
+		h.stalls--
+		<-time.After(5 * time.Second)
+	}
+	return script.Value{}, nil
+}
+
+func TestRunWithRetries_RepeatsOnlyTimeouts(t *testing.T) {
+	// Each run of twoLoads times out if both of its calls stall.
+	const twoLoads = `load("a"); load("b"); for (let i = 0; i < 2000; i++) this.N = i`
+	for _, c := range []struct {
+		name, source string
+		stalls       int
+		wantOutcome  string
+		wantResets   int
+	}{
+		{name: "no timeout", source: twoLoads, wantOutcome: "ok"},
+		{name: "one timeout", source: twoLoads, stalls: 2, wantOutcome: "ok", wantResets: 1},
+		{name: "two timeouts", source: twoLoads, stalls: 4, wantOutcome: "ok", wantResets: 2},
+		{name: "three timeouts", source: twoLoads, stalls: 6, wantOutcome: "time", wantResets: 2},
+		{name: "another limit", source: `for (;;) {}`, wantOutcome: "steps"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				engine := newEngine(t, 1)
+				program, err := engine.Compile(c.source, script.PatchBody)
+				if err != nil {
+					t.Fatal(err)
+				}
+				resets := 0
+				in := script.Input{Host: &stallingHost{c.stalls}}
+				_, err = engine.RunWithRetries(t.Context(), program, in, func() { resets++ })
+				if got := classifyOutcome(err); got != c.wantOutcome || resets != c.wantResets {
+					t.Errorf("got the outcome %q (%v) after %d resets, want %q after %d", got, err, resets, c.wantOutcome, c.wantResets)
+				}
+			})
+		})
+	}
+}

@@ -199,7 +199,7 @@ func (c *commitCommand) ensurePlan(tx *storage.WriteTx, store *bundle.Store, it 
 		return errScriptBudget
 	}
 	plan, err := it.program.plan(context.Background(), tx, it.message, &c.planState)
-	if limit, ok := errors.AsType[*script.LimitError](err); ok && limit.Limit == script.Time {
+	if script.IsTimeout(err) {
 		return errScriptBudget
 	}
 	if err != nil && !isMessageFault(err) {

@@ -204,7 +204,12 @@ func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.feedRow.Data, r.feedRow.ID, r, scriptLimits, true
 	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.feedRow.LastModified.UnixNano())^uint64(r.feedRow.Etag)
 	in.Workspace = r.workspace
-	result, err := r.transformer.engine.Run(r.ctx, r.transformer.program, in)
+	before, usedBytes := *r, r.workspace.UsedBytes()
+	result, err := r.transformer.engine.RunWithRetries(r.ctx, r.transformer.program, in, func() {
+		clear(r.outputRows[len(before.outputRows):])
+		*r = before
+		r.workspace.Rewind(usedBytes)
+	})
 	if err != nil {
 		result.Output, err = r.transformer.convertError(err)
 	}
