@@ -198,6 +198,9 @@ func TestTable_WarnsOfColumnsNestedInID(t *testing.T) {
 		if err != nil || strings.Contains(warnings, "cannot have nested fields") != wantWarning {
 			t.Errorf("%s gives the error %v and the warnings %q", header, err, warnings)
 		}
+		if leftOut := r.Report().LeftOut; (len(leftOut) > 0) != wantWarning {
+			t.Errorf("%s leaves out %q", header, leftOut)
+		}
 	}
 }
 

@@ -34,7 +34,7 @@ func (d *csvDecoder) describe(report *Report) {
 	if d.layout.postgres {
 		report.Origin = PostgreSQL
 	}
-	var notes, warnings []string
+	var notes, warnings, omissions []string
 	columns := d.columns
 	for len(columns) > 0 && columns[len(columns)-1].isPadding() {
 		columns = columns[:len(columns)-1]
@@ -51,13 +51,15 @@ func (d *csvDecoder) describe(report *Report) {
 				fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)",
 					quote(c.duplicateHeader), c.index+1, truncateName(c.name)))
 		}
-		if warning := d.columnWarning(c, column.Suggested); warning != "" {
+		if c.givenType != Skip && len(column.Samples) > 0 && c.isNestedInIDOrCollection() {
+			omissions = append(omissions, prefix+"its cells were not imported, because @id and @collection cannot have nested fields: rename the column")
+		} else if warning := d.columnWarning(c, column.Suggested); warning != "" {
 			warnings = append(warnings, prefix+warning)
 		}
 	}
 	fileNotes, fileWarnings := d.describeFile()
 	report.Notes = slices.Concat(report.Notes, fileNotes, truncateMessages(notes))
-	skipped := d.describeSkippedLines()
+	skipped := append(d.describeSkippedLines(), truncateMessages(omissions)...)
 	report.LeftOut = append(report.LeftOut, skipped...)
 	report.Warnings = slices.Concat(report.Warnings, skipped, fileWarnings, truncateMessages(warnings))
 }
@@ -269,8 +271,6 @@ func (d *csvDecoder) columnNote(c *column) string {
 func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	stats := &c.stats
 	switch typ := c.conversion.typ; {
-	case c.givenType != Skip && c.isNestedInIDOrCollection():
-		return "its cells were not imported, because @id and @collection cannot have nested fields: rename the column"
 	case stats.misfits.count > 0 && typ == suggested:
 		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the "+
 			"column's type to text for one type in all documents",
