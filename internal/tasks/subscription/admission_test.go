@@ -220,7 +220,7 @@ func TestRun_EndsWorkersWithReason(t *testing.T) {
 		// "7-1" is an arbitrary batch ID.
 		_ = wantError[*subscription.NotOwnerError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
 
-		_, err = n.create("broken", "from Orders order by Name", options{}).start().hub.Poll(t.Context(), "broken", workerOptions{})
+		_, err = n.create("broken", "from Orders order by Name", options{}).start().hub.Poll(t.Context(), "broken", workerOptions{}, time.Minute)
 		_ = wantError[*subscription.InvalidError](t, err, "order by")
 
 		wantClosed(endErrorAfter("closing", func(state.Subscription) { n.hub.Close() }), "closing", true)

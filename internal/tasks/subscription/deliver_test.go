@@ -160,7 +160,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 		n.startOrders(options{})
 		poll := func(want string) string {
 			t.Helper()
-			b, err := n.hub.Poll(t.Context(), "orders", workerOptions{MaxDocs: 1, CloseWhenNoDocsLeft: true})
+			b, err := n.hub.Poll(t.Context(), "orders", workerOptions{MaxDocs: 1}, 0)
 			if b == nil {
 				b = &subscription.Batch{}
 			}

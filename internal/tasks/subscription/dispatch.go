@@ -116,6 +116,7 @@ func (d *dispatcher) step(ctx context.Context) error {
 	if del != nil {
 		d.assign(del)
 	}
+	req.worker.endFill()
 	if err := cmp.Or(err, d.flushEffects(ctx)); err != nil || del != nil {
 		return err
 	}

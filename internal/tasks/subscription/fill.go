@@ -35,7 +35,8 @@ type batchBuilder struct {
 }
 
 // fill builds a batch for the worker in req. If it finds no documents to send, del is nil, and
-// progressed reports whether it is worth trying again immediately.
+// progressed reports whether it is worth trying again immediately. The caller must call the
+// worker's endFill after it has assigned del.
 func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery, progressed bool, err error) {
 	db := d.hub.opts.DB
 	batchMemory := feed.NewBatchMemory(d.hub.opts.Memory, db.Name(), "subscription "+d.def.Name)
@@ -48,6 +49,7 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	if err := batchMemory.Await(ctx, d.refusedBytes); err != nil {
 		return nil, false, err
 	}
+	req.worker.beginFill()
 	builder := &batchBuilder{
 		dispatcher: d,
 		buffer:     d.hub.buffers.get(),

@@ -149,26 +149,6 @@ func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind wo
 	}
 }
 
-// Poll returns one batch for a worker that has no connection. The batch stays in flight until
-// Hub.Ack or the visibility timeout. The default strategy is Concurrent.
-//
-// Poll returns nil, nil if ctx is done, or if o.CloseWhenNoDocsLeft is set and nothing can be
-// delivered right now. Otherwise it returns the same errors as Connect.
-func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, error) {
-	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, Concurrent), cmp.Or(o.MaxDocs, PollDocsDefault)
-	var batch *Batch
-	w, err := h.connect(ctx, name, o, kindPolling)
-	if err == nil {
-		if batch, err = w.Next(ctx); err != nil {
-			w.Close()
-		}
-	}
-	if err != nil && (ctx.Err() != nil || isNoDocsLeft(err)) {
-		return nil, nil
-	}
-	return batch, err
-}
-
 // Ack is like Worker.Ack, for whichever worker has the batch, unless that worker is a webhook. It
 // can also return the errors of Connect.
 func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) error {

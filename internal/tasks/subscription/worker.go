@@ -35,6 +35,7 @@ type Worker struct {
 	takeOverTimer     *time.Timer       // ends the previous worker after takeOverWait
 	isRequesting      bool              // the worker is in run.requesting
 	delivery          *delivery         // the current batch, until it is confirmed or returned to the queue
+	fillEnded         chan struct{}     // not nil while a batch is being filled for a polling worker
 	lastBatchTimedOut bool              // the last batch timed out, and the worker has not asked for another since
 	memory            *feed.BatchMemory // of the last batch; may be nil or closed
 	spareBuffer       []byte            // buffer of an acknowledged batch, recycled by the next call of Next

@@ -40,19 +40,13 @@ func (h *handler) nextBatch(r *web.Request) error {
 	if previousBatchID == "" && len(failed) > 0 {
 		return &web.InvalidError{What: "parameter ack", Want: "the ID of the batch whose documents have failed"}
 	}
-	options.CloseWhenNoDocsLeft = wait == 0
 	return h.withHubUntilShutdown(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
 		if previousBatchID != "" {
 			if err := hub.Ack(r.HTTP.Context(), name, previousBatchID, failed); err != nil {
 				return err
 			}
 		}
-		if wait > 0 {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, min(wait, pollWaitMax))
-			defer cancel()
-		}
-		batch, err := hub.Poll(ctx, name, options)
+		batch, err := hub.Poll(ctx, name, options, min(wait, pollWaitMax))
 		if batch == nil {
 			r.NoContent()
 			return err
