@@ -21,12 +21,11 @@ func (h *handler) getChanges(r *web.Request) error {
 		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
 		message: web.Request{Response: &web.Response{}, HTTP: r.HTTP, Caller: r.Caller},
 	}
-	socket.messageBytes = changesMessageBytes
 	if h.server.Config().WebSocketsMax > web.SocketsMax {
 		account := r.Memory().OpenSibling(memory.Delivery)
 		defer account.Close()
 		socket.subscription.UseAccount(account)
-		socket.messageBytes = changesSmallMessageBytes
+		socket.sharedBuffers = h.changesBuffers
 	}
 	return h.env.ServeWebSocket(r, socket.listen, socket.run)
 }
@@ -45,8 +44,19 @@ type changesSocket struct {
 	// message is reused for every outgoing message, whose text is built in its response buffer. It
 	// is a web.Request because rendering an operation needs the headers and the caller, which are
 	// copied from the client's request.
-	message      web.Request
-	messageBytes int // the size from which message is sent
+	message web.Request
+	// sharedBuffers is set if there are too many watchers for each to keep a buffer for large messages.
+	sharedBuffers chan []byte
+}
+
+// newChangesBuffers returns the free list for changesSocket.sharedBuffers. Its buffers grow when they
+// are used.
+func newChangesBuffers() chan []byte {
+	buffers := make(chan []byte, changesSharedBuffers)
+	for range cap(buffers) {
+		buffers <- nil
+	}
+	return buffers
 }
 
 // capabilitiesMessage is the first message on the socket. Clients use the features that it lists.
@@ -92,14 +102,29 @@ func (f *changesSocket) sendPending(send web.SendFunc) error {
 	}
 }
 
-// sendChanges sends list, split into messages of about f.messageBytes.
+// sendChanges sends list in one or more messages. Large messages take less processor time, so a
+// watcher without a large buffer of its own borrows one, if one is free.
 func (f *changesSocket) sendChanges(send web.SendFunc, list []changes.Change) error {
+	messageBytes := changesMessageBytes
+	if f.sharedBuffers != nil {
+		select {
+		case shared := <-f.sharedBuffers:
+			own := f.message.Buf
+			f.message.Buf = shared
+			defer func() {
+				f.sharedBuffers <- f.message.Buf
+				f.message.Buf = own
+			}()
+		default:
+			messageBytes = changesSmallMessageBytes
+		}
+	}
 	f.message.Reset()
 	for _, c := range list {
 		if err := f.appendChange(c); err != nil {
 			return err
 		}
-		if len(f.message.Buf) >= f.messageBytes {
+		if len(f.message.Buf) >= messageBytes {
 			if err := f.flush(send); err != nil {
 				return err
 			}

@@ -273,6 +273,37 @@ func TestChanges_ArriveInCommitOrder(t *testing.T) {
 	}
 }
 
+// There are more watchers than shared buffers. None reads until the batch has been committed.
+func TestChanges_ShareBuffersIfManySocketsAreAllowed(t *testing.T) {
+	t.Parallel()
+	n := startWithLongFeedTimeouts(t, "--Http.MaxWebSockets=1000")
+	watchers := make([]*watcher, 80)
+	for i := range watchers {
+		watchers[i] = newWatcher(n)
+		watchers[i].runCommand("watch-docs")
+	}
+	var commands, want []string
+	for i := range 100 {
+		commands = append(commands, fmt.Sprintf(`{"Type":"PUT","Id":"d%d","Document":{}}`, i))
+		want = append(want, fmt.Sprintf("Put d%d of @empty at A:%d", i, i+1))
+	}
+	n.Do("POST", "/databases/db1/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	largeMessages := 0
+	for _, w := range watchers {
+		w.received = nil
+		if err := w.read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if len(w.received) == len(want) {
+			largeMessages++
+		}
+		w.wantNotifications(want...)
+	}
+	if largeMessages == 0 {
+		t.Error("no watcher got all changes in one message")
+	}
+}
+
 // Three operations run: one of the server, one of another database, and one of db1. One client
 // watches the operation of db1 by its ID, and another watches all operations of db1. Watching an ID
 // that is unknown or only reserved produces no notification.
@@ -416,11 +447,11 @@ func TestChanges_DropUnresponsiveClient(t *testing.T) {
 
 // startWithLongFeedTimeouts is like apitest.StartWithFastFeeds, but tolerates clients that do not
 // read for a while, and therefore do not respond to pings.
-func startWithLongFeedTimeouts(t testing.TB) *apitest.Node {
+func startWithLongFeedTimeouts(t testing.TB, settings ...string) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), func(o apitest.Options) *apitest.Handler {
 		return apitest.NewWithFeedTiming(o, 5*time.Millisecond, time.Minute, time.Minute)
-	})
+	}, settings...)
 }
 
 // Disabling or deleting a database closes the connections of its watchers, with StatusGoingAway and

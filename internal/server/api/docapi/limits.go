@@ -63,6 +63,8 @@ const (
 	changesMessageBytes = 64 << 10
 	// changesSmallMessageBytes replaces it on a node that allows many WebSockets, each of which keeps a buffer.
 	changesSmallMessageBytes = 2 << 10
+	// changesSharedBuffers is the number of watchers on such a node that can send large messages at once.
+	changesSharedBuffers = 64
 	// previewColumnsMax is the maximum number of columns in the Studio's table of documents (see
 	// getPreview). previewBytesMax is the maximum size of each value in it, which is more than a
 	// table cell can show.

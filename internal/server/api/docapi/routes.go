@@ -22,7 +22,8 @@ type handler struct {
 	executor   *executor.Executor
 	now        func() time.Time
 
-	bulkKinds []bulkKind
+	bulkKinds      []bulkKind
+	changesBuffers chan []byte
 }
 
 // Routes returns the routes for documents, batches, attachments, counters, time series, revisions,
@@ -37,6 +38,8 @@ func Routes(env *web.Env) []web.Route {
 		executor:   env.Executor,
 		now:        env.Now,
 		bulkKinds:  newBulkKinds(),
+
+		changesBuffers: newChangesBuffers(),
 	}
 	return slices.Concat(
 		h.conflictSolverRoutes(),
