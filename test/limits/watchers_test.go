@@ -1,12 +1,16 @@
 package limits
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 )
 
 const watcherCount = 5000
@@ -42,6 +46,31 @@ func TestWatchers_LeaveLessForBatches(t *testing.T) {
 				n.runRound(t, &c, 1, c.body(bodyMiB[c.name]<<20))
 			})
 		}
+	}
+}
+
+// One commit gives every watcher much to read. None is disconnected, and small requests are served meanwhile.
+func TestWatchers_LargeCommit(t *testing.T) {
+	n := startWatchedNode(t)
+	var watchers []<-chan error
+	for range 1000 {
+		watchers = append(watchers, n.watch(t))
+	}
+	// The notifications fit into the memory that the watchers of a node with 512 MiB share.
+	put := `{"Type":"PUT","Id":"` + strings.Repeat("a", 480) + `/","Document":{}},`
+	body := `{"Commands":[` + strings.Repeat(put, 900) + `{"Type":"PUT","Id":"first","Document":{}}]}`
+	disconnected := 0
+	o := n.observe(func() {
+		n.must(t, "", "POST /databases/watched/bulk_docs", body)
+		for _, received := range watchers {
+			if <-received != nil {
+				disconnected++
+			}
+		}
+	})
+	t.Logf("%d MiB, slowest probe %v", o.peakBytes>>20, o.slowestProbe)
+	if disconnected > 0 || o.probeErr != nil || o.slowestProbe > probeTimeMax {
+		t.Errorf("%d watchers were disconnected; the slowest probe took %v; probe error: %v", disconnected, o.slowestProbe, o.probeErr)
 	}
 }
 
@@ -86,6 +115,7 @@ func (n *node) watch(t *testing.T) <-chan error {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.CloseNow() })
+	conn.SetReadLimit(1 << 20)
 	if err := conn.Write(t.Context(), websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -97,10 +127,22 @@ func (n *node) watch(t *testing.T) <-chan error {
 	return received
 }
 
+// readerTurn keeps all but one of the busy watchers out of the scheduler's queue. The probes run in this
+// process too, and would otherwise measure its delays instead of the node's.
+var readerTurn ctxsync.Mutex
+
 func awaitMessage(ctx context.Context, conn *websocket.Conn, part string) error {
+	var text bytes.Buffer
 	for {
-		_, text, err := conn.Read(ctx)
-		if err != nil || strings.Contains(string(text), part) {
+		_, message, err := conn.Reader(ctx)
+		if err != nil {
+			return err
+		}
+		readerTurn.Lock()
+		runtime.Gosched()
+		readerTurn.Unlock()
+		text.Reset()
+		if _, err := text.ReadFrom(message); err != nil || bytes.Contains(text.Bytes(), []byte(part)) {
 			return err
 		}
 	}
