@@ -202,7 +202,7 @@ func (d *dispatcher) advance() error {
 }
 
 // assign gives a batch its ID and hands it to its worker. If the worker has left in the meantime,
-// the batch returns to the queue.
+// the batch goes to a substitute, or returns to the queue.
 func (d *dispatcher) assign(del *delivery) {
 	w := del.worker
 	del.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
@@ -210,9 +210,12 @@ func (d *dispatcher) assign(del *delivery) {
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	if w.err != nil {
-		del.memory.Close()
-		del.outcome, d.settled = released, append(d.settled, del)
-		return
+		if w = d.substituteLocked(del); w == nil {
+			del.memory.Close()
+			del.outcome, d.settled = released, append(d.settled, del)
+			return
+		}
+		del.worker = w
 	}
 	if i := slices.IndexFunc(b.Items, func(item Item) bool { return item.Exception != "" }); i >= 0 {
 		d.recordErrorLocked(b.Items[i].ID, b.Items[i].Exception)

@@ -27,7 +27,9 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions, wait time.
 	w, err := h.connect(waitCtx, name, o, kindPolling)
 	if err == nil {
 		if batch, err = w.Next(waitCtx); err != nil && w.awaitFill(ctx) {
-			batch, err = w.Next(ctx)
+			confirmCtx, cancel := context.WithTimeout(ctx, wait)
+			defer cancel()
+			batch, err = w.Next(confirmCtx)
 		}
 		if err != nil {
 			w.Close()
@@ -39,25 +41,36 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions, wait time.
 	return batch, err
 }
 
-// awaitFill waits if the dispatcher is filling a batch for w, and reports whether w has got that batch.
+// awaitFill waits if the dispatcher is filling a batch for w, and reports whether w has a batch.
 func (w *Worker) awaitFill(ctx context.Context) bool {
 	hub := w.run.hub
 	hub.mu.Lock()
 	fillEnded := w.fillEnded
 	hub.mu.Unlock()
-	if fillEnded == nil {
-		return false
-	}
-	select {
-	case <-fillEnded:
-	case <-w.done:
-		return false
-	case <-ctx.Done():
-		return false
+	if fillEnded != nil {
+		select {
+		case <-fillEnded:
+		case <-w.done:
+		case <-ctx.Done():
+		}
 	}
 	hub.mu.Lock()
 	defer hub.mu.Unlock()
 	return w.delivery != nil
+}
+
+// substituteLocked returns a waiting poller that can take del in place of the poller that has left,
+// or nil. Without it, a client that gives up sooner than a batch is filled would never get that batch.
+func (r *run) substituteLocked(del *delivery) *Worker {
+	if del.worker.kind != kindPolling {
+		return nil
+	}
+	for _, w := range r.requesting {
+		if w.kind == kindPolling && w.opts.MaxDocs >= len(del.batch.Items) {
+			return w
+		}
+	}
+	return nil
 }
 
 // beginFill records that the dispatcher is filling a batch for w, if w is polling.

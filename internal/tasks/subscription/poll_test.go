@@ -1,6 +1,7 @@
 package subscription_test
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,12 +21,22 @@ func (v slowValues) CompareExchange(string) (jsondoc.Doc, bool, error) {
 
 func (slowValues) State() (uint64, error) { return 0, nil }
 
+const scriptTime = 300 * time.Millisecond
+
+// startSlowSubscription starts the subscription "orders", whose query takes scriptTime for each order.
+func startSlowSubscription(t *testing.T, orders ...string) *node {
+	t.Helper()
+	const query = `declare function f(o) { cmpxchg("k"); return o.Customer == "wanted" } from Orders as o where f(o)`
+	scripts := script.New(script.Options{RuntimesMax: 2})
+	t.Cleanup(scripts.Close)
+	n := newNode(t, scripts, subscription.Options{Values: slowValues(scriptTime)})
+	n.put(orders...)
+	n.create("orders", query, options{}).start()
+	return n
+}
+
 func TestPoll_AwaitsBatchThatIsBeingFilled(t *testing.T) {
-	const (
-		wait       = 100 * time.Millisecond
-		scriptTime = 3 * wait
-		query      = `declare function f(o) { cmpxchg("k"); return o.Customer == "wanted" } from Orders as o where f(o)`
-	)
+	const wait = scriptTime / 3
 	for _, c := range []struct {
 		name     string
 		orders   []string
@@ -38,11 +49,7 @@ func TestPoll_AwaitsBatchThatIsBeingFilled(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				scripts := script.New(script.Options{RuntimesMax: 2})
-				t.Cleanup(scripts.Close)
-				n := newNode(t, scripts, subscription.Options{Values: slowValues(scriptTime)})
-				n.put(c.orders...)
-				n.create("orders", query, options{}).start()
+				n := startSlowSubscription(t, c.orders...)
 				start := time.Now()
 				batch, err := n.hub.Poll(t.Context(), "orders", workerOptions{}, wait)
 				got := ""
@@ -55,4 +62,34 @@ func TestPoll_AwaitsBatchThatIsBeingFilled(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPoll_TakesBatchOfPollerThatGaveUp(t *testing.T) {
+	const clientTimeout = scriptTime * 2 / 5
+	synctest.Test(t, func(t *testing.T) {
+		n := startSlowSubscription(t, "a:wanted")
+		start := time.Now()
+		var batch *subscription.Batch
+		for batch == nil && time.Since(start) < 10*scriptTime {
+			ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
+			var err error
+			batch, err = n.hub.Poll(ctx, "orders", workerOptions{}, time.Minute)
+			cancel()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if batch == nil {
+			t.Fatal("no poll got a batch")
+		}
+		if got, took := batchIDs(batch), time.Since(start); got != "a" || took != scriptTime {
+			t.Errorf("got %q after %v, want %q after %v", got, took, "a", scriptTime)
+		}
+		if err := n.hub.Ack(t.Context(), "orders", batch.ID, nil); err != nil {
+			t.Fatal(err)
+		}
+		if batch, err := n.hub.Poll(t.Context(), "orders", workerOptions{}, 0); batch != nil || err != nil {
+			t.Errorf("after the acknowledgment, Poll() = %v, %v; want nothing", batch, err)
+		}
+	})
 }
