@@ -206,6 +206,7 @@ func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Workspace = r.workspace
 	before, usedBytes := *r, r.workspace.UsedBytes()
 	result, err := r.transformer.engine.RunWithRetries(r.ctx, r.transformer.program, in, func() {
+		// Discard what the failed attempt has produced, so that no row is loaded twice.
 		clear(r.outputRows[len(before.outputRows):])
 		*r = before
 		r.workspace.Rewind(usedBytes)

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Error reports that a document cannot be transformed. A retry would fail in the same way.
+// Error reports that a document cannot be transformed. The caller should not retry: the failure
+// would recur, or is a timeout for which the script has already been run again.
 type Error struct {
 	Message      string
 	Line, Column int // position in the script, starting at 1; 0 if the error has no position
