@@ -370,11 +370,14 @@
   // prototype. Scripts make such assignments to their own objects, for example to set the name of
   // an error or a toString method. allowOverride therefore turns the data properties of proto into
   // accessors, whose setter defines the property on the script's object instead.
+  // freezeAll calls no getters, so the values of those properties are collected in overridable.
+  const overridable = [];
   const allowOverride = (proto) => {
     for (const name of ownKeys(proto)) {
       const d = getOwnPropertyDescriptor(proto, name);
       if (!('value' in d) || !d.configurable) continue;
       const value = d.value;
+      overridable.push(value);
       defineProperty(proto, name, {
         get() { return value; },
         set(v) {
@@ -409,11 +412,10 @@
     function* () {}, async function () {}, async function* () {}, (function* () {})(), (async function* () {})(),
     [][Symbol.iterator](), ''[Symbol.iterator](), new Map()[Symbol.iterator](), new Set()[Symbol.iterator](),
     'a'.matchAll(/a/g), (function () { return arguments; })(),
+    [].values().map((x) => x), Iterator.from({ next() { return { done: true }; } }), Iterator.concat(),
   ];
-  if (typeof Iterator === 'function') {
-    hidden.push([].values().map((x) => x), Iterator.from({ next() { return { done: true }; } }));
-  }
   for (const value of hidden) freezeAll(getPrototypeOf(value));
+  for (const value of overridable) freezeAll(value);
   freezeAll(globalThis);
   return nativeVisit;
 })
