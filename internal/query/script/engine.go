@@ -114,10 +114,19 @@ func (e *Engine) Stats() Stats {
 	return Stats{Idle: len(e.idle), Created: e.runtimesCreated, Programs: len(e.programs)}
 }
 
-// Compile compiles source, or returns the cached program for the same source and kind. It returns a
+// Compile compiles source, or reuses the cached program for the same source and kind. It returns a
 // *ParseError for invalid source, and a *LimitError for source that is too long or nested too
 // deeply.
 func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
+	p, err := e.compileCached(source, kind)
+	if err != nil || kind != Factory {
+		return p, err
+	}
+	// A runtime keeps one instance for each *Program, so a copy has its own state.
+	return new(*p), nil
+}
+
+func (e *Engine) compileCached(source string, kind Kind) (*Program, error) {
 	if len(source) > SourceBytesMax {
 		return nil, (&run{}).limitError(SourceBytes)
 	}
@@ -185,7 +194,8 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 }
 
 // Run runs p on in. It waits until a runtime is available or ctx is done. No run can observe the
-// state of another. If the run fails, only Output is set in the result.
+// state of another, except for runs of one Factory. If the run fails, only Output is set in the
+// result.
 //
 // The error is:
 //   - a *ScriptError if the script threw an exception;

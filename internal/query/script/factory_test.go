@@ -43,3 +43,19 @@ func TestRun_FactoryKeepsStateButNotStaleObjects(t *testing.T) {
 		}
 	}
 }
+
+// Databases often have indexes with the same definition, and must not see each other's state.
+func TestCompile_FactoriesWithSameSourceShareNoState(t *testing.T) {
+	e := newEngine(t, 1)
+	for range 3 {
+		p, err := e.Compile(`let calls = 0; return () => ++calls`, script.Factory)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []string{"1", "2"} {
+			if result, err := e.Run(t.Context(), p, script.Input{}); err != nil || string(result.Returned) != want {
+				t.Errorf("got %s, %v; want %s", result.Returned, err, want)
+			}
+		}
+	}
+}

@@ -31,7 +31,7 @@ const (
 	// Factory is a function body that returns a function. Each run calls the returned function as
 	// it would a Function, but the body runs only when a runtime does not have that function yet.
 	// State that the function keeps between runs can be lost at any time, and other goroutines may
-	// use other instances.
+	// use other instances. The results of two calls of Engine.Compile never share an instance.
 	Factory
 )
 
