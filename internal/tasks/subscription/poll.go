@@ -27,6 +27,8 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions, wait time.
 	w, err := h.connect(waitCtx, name, o, kindPolling)
 	if err == nil {
 		if batch, err = w.Next(waitCtx); err != nil && w.awaitFill(ctx) {
+			// waitCtx has expired, but Next must still confirm with the leader that this node owns the
+			// subscription. It gets wait again, so that a partitioned node cannot block the poll.
 			confirmCtx, cancel := context.WithTimeout(ctx, wait)
 			defer cancel()
 			batch, err = w.Next(confirmCtx)

@@ -23,13 +23,13 @@ func (slowValues) State() (uint64, error) { return 0, nil }
 
 const scriptTime = 300 * time.Millisecond
 
-// startSlowSubscription starts the subscription "orders", whose query takes scriptTime for each order.
-func startSlowSubscription(t *testing.T, orders ...string) *node {
+// startSlowSubscription starts the subscription "orders", whose query takes delay for each order.
+func startSlowSubscription(t *testing.T, delay time.Duration, orders ...string) *node {
 	t.Helper()
 	const query = `declare function f(o) { cmpxchg("k"); return o.Customer == "wanted" } from Orders as o where f(o)`
 	scripts := script.New(script.Options{RuntimesMax: 2})
 	t.Cleanup(scripts.Close)
-	n := newNode(t, scripts, subscription.Options{Values: slowValues(scriptTime)})
+	n := newNode(t, scripts, subscription.Options{Values: slowValues(delay)})
 	n.put(orders...)
 	n.create("orders", query, options{}).start()
 	return n
@@ -49,7 +49,7 @@ func TestPoll_AwaitsBatchThatIsBeingFilled(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n := startSlowSubscription(t, c.orders...)
+				n := startSlowSubscription(t, scriptTime, c.orders...)
 				start := time.Now()
 				batch, err := n.hub.Poll(t.Context(), "orders", workerOptions{}, wait)
 				got := ""
@@ -67,7 +67,7 @@ func TestPoll_AwaitsBatchThatIsBeingFilled(t *testing.T) {
 func TestPoll_TakesBatchOfPollerThatGaveUp(t *testing.T) {
 	const clientTimeout = scriptTime * 2 / 5
 	synctest.Test(t, func(t *testing.T) {
-		n := startSlowSubscription(t, "a:wanted")
+		n := startSlowSubscription(t, scriptTime, "a:wanted")
 		start := time.Now()
 		var batch *subscription.Batch
 		for batch == nil && time.Since(start) < 10*scriptTime {
@@ -90,6 +90,25 @@ func TestPoll_TakesBatchOfPollerThatGaveUp(t *testing.T) {
 		}
 		if batch, err := n.hub.Poll(t.Context(), "orders", workerOptions{}, 0); batch != nil || err != nil {
 			t.Errorf("after the acknowledgment, Poll() = %v, %v; want nothing", batch, err)
+		}
+	})
+}
+
+func TestPoll_SubstituteGetsAtMostMaxDocs(t *testing.T) {
+	const delay = 10 * time.Millisecond // short enough that one batch has both orders
+	synctest.Test(t, func(t *testing.T) {
+		n := startSlowSubscription(t, delay, "a:wanted", "b:wanted")
+		ctx, cancel := context.WithTimeout(t.Context(), delay/2)
+		defer cancel()
+		if batch, err := n.hub.Poll(ctx, "orders", workerOptions{MaxDocs: 2}, time.Minute); batch != nil || err != nil {
+			t.Fatalf("Poll() = %v, %v before the batch was filled; want nothing", batch, err)
+		}
+		batch, err := n.hub.Poll(t.Context(), "orders", workerOptions{MaxDocs: 1}, time.Minute)
+		if err != nil || batch == nil {
+			t.Fatalf("Poll() = %v, %v; want a batch", batch, err)
+		}
+		if got := batchIDs(batch); got != "a" {
+			t.Errorf("got %q, want %q", got, "a")
 		}
 	})
 }
