@@ -61,7 +61,8 @@ const (
 	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
 	// Further changes go into the next message.
 	changesMessageBytes = 64 << 10
-	// changesSmallMessageBytes replaces it on a node that allows many WebSockets, each of which keeps a buffer.
+	// changesSmallMessageBytes replaces it on a node that allows many WebSockets, each of which keeps a
+	// buffer, while none of the shared buffers is free.
 	changesSmallMessageBytes = 2 << 10
 	// changesSharedBuffers is the number of watchers on such a node that can send large messages at once.
 	changesSharedBuffers = 64
