@@ -25,3 +25,13 @@ func TestPrelude_FreezesAllSharedObjects(t *testing.T) {
 		t.Errorf("objects that are not frozen: %s, error: %v", result.Returned, err)
 	}
 }
+
+// The strings of a tagged template are a constant of the program, so all of its runs share them.
+func TestRun_FreezesStringsOfTaggedTemplates(t *testing.T) {
+	const source = "const tag = (s) => [s, s.raw].every(Object.isFrozen) && s.raw.join();" +
+		"return [tag`a`, (() => () => tag`b${1}c`)()(), new class { field = tag`d` }().field]"
+	result, err := runPatch(t, newEngine(t, 1), source, script.Input{})
+	if want := `["a","b,c","d"]`; err != nil || string(result.Returned) != want {
+		t.Errorf("got %s, %v; want %s", result.Returned, err, want)
+	}
+}

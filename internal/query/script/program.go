@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"modernc.org/libc"
 	lib "modernc.org/libquickjs"
@@ -281,5 +282,37 @@ func (r *runtime) evaluate(bytecode []byte) lib.TJSValue {
 	if isException(f) {
 		return f
 	}
+	if !r.freezeTemplates(f) {
+		r.free(f)
+		return jsException()
+	}
 	return lib.XJS_EvalFunction(r.tls, r.ctx, f)
+}
+
+// freezeTemplates freezes the strings of the tagged templates in the compiled function f and in its
+// inner functions. They are constants that all runs share, and the engine leaves their length
+// writable when it loads them. If the result is false, an exception is pending.
+func (r *runtime) freezeTemplates(f lib.TJSValue) bool {
+	code := (*lib.TJSFunctionBytecode)(pointerAt(pointerOf(f)))
+	for _, constant := range unsafe.Slice((*lib.TJSValue)(pointerAt(code.Fcpool)), code.Fcpool_count) {
+		switch tagOf(constant) {
+		case lib.EJS_TAG_FUNCTION_BYTECODE:
+			if !r.freezeTemplates(constant) {
+				return false
+			}
+		case lib.EJS_TAG_OBJECT: // Templates are the only constants that are objects.
+			raw := r.property(constant, "raw")
+			ok := r.freezeLength(constant) && r.freezeLength(raw)
+			r.free(raw)
+			if !ok {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (r *runtime) freezeLength(array lib.TJSValue) bool {
+	none := jsUndefined()
+	return lib.XJS_DefineProperty(r.tls, r.ctx, array, lib.EJS_ATOM_length, none, none, none, lib.MJS_PROP_HAS_WRITABLE) >= 0
 }
