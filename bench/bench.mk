@@ -88,7 +88,7 @@ bench-vectors: build peers ## compare vector search with pgvector, whose program
 	bin/peers vectors -dir bin -pgvector '$(PGVECTOR)' -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: overload
-overload: build ## offer a node five times its peak load for three minutes; fails unless it refuses quickly, keeps its throughput and recovers
+overload: build ## offer a node five times its peak load; four minutes; fails unless it refuses quickly, keeps its throughput and recovers
 	@# The client gets a processor of its own, so that sending the excess does not slow the node.
 	taskset -c 1 bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 -cpus 0 $(SHORT) $(BENCHFLAGS)
 

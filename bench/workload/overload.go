@@ -26,6 +26,9 @@ const (
 	recoveryMax       = 10 * time.Second
 	// The node has recovered once all requests succeed within recoveredLatency.
 	recoveredLatency = 500 * time.Millisecond
+	// recoveryWindow is how long the node is observed after the overload. A recovery counts only if it
+	// lasts for at least the final second of this time.
+	recoveryWindow = 2 * recoveryMax
 )
 
 // An overloadRequest is a request that takes milliseconds, so that a load generator on the same
@@ -80,7 +83,7 @@ func RunOverload(c *Config, subject string, s Server) ([]Result, error) {
 		r := &overloadRound{config: c, results: &collected, load: &overloadGenerator{db: db, request: request}}
 		err = r.run()
 		r.load.close()
-		if err := errors.Join(err, db.Close()); err != nil {
+		if err := errors.Join(errors.Join(r.missed...), err, db.Close()); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", request.name, err))
 		}
 	}
@@ -115,11 +118,12 @@ func (r *overloadRound) run() error {
 	stopProbes := r.load.startProbes()
 	outcomes := r.load.send(slices.Concat(
 		evenSchedule(0, end, overloadFactor*peak),
-		evenSchedule(end, end+recoveryMax+time.Second, peak/4),
+		evenSchedule(end, end+recoveryWindow, peak/4),
 	))
 	probes := stopProbes()
+	r.missed = append(r.missed, burst.err, outcomes.err, probes.err)
 	docsAfter, err := r.countDocuments()
-	if err := errors.Join(burst.err, outcomes.err, probes.err, err); err != nil {
+	if err != nil {
 		return err
 	}
 
@@ -136,7 +140,7 @@ func (r *overloadRound) run() error {
 	if want := (len(burst.served) + len(outcomes.served)) * r.load.request.addedDocs; docsAfter-docsBefore != want {
 		r.missed = append(r.missed, fmt.Errorf("%d documents were added, but %d acknowledged", docsAfter-docsBefore, want))
 	}
-	return errors.Join(r.missed...)
+	return nil
 }
 
 func (r *overloadRound) loadOrders() error {
@@ -175,10 +179,18 @@ func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, 
 		refusals.add(0, o.latency)
 		recoveredAt = max(recoveredAt, o.due)
 	}
+	for _, o := range outcomes.failed {
+		recoveredAt = max(recoveredAt, o.due)
+	}
 	r.checkAtLeast("peak", "requests/s", peak, 1)
 	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, r.load.request.percentMin)
 	r.checkAtLeast("refused", "requests", float64(len(outcomes.refused)), 1)
+	r.checkAtMost("failed", "requests", float64(len(outcomes.failed)), 0)
 	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(refusalLatencyMax))
+	if recoveredAt > end+recoveryWindow-time.Second {
+		r.missed = append(r.missed, fmt.Errorf("the node has not recovered after %v, want at most %v", recoveryWindow, recoveryMax))
+		return
+	}
 	r.checkAtMost("recovery", "s", (recoveredAt - end).Seconds(), recoveryMax.Seconds())
 }
 

@@ -22,8 +22,8 @@ type overloadGenerator struct {
 type requestTiming struct{ due, latency time.Duration }
 
 type overloadOutcomes struct {
-	served, refused []requestTiming
-	err             error // the first failure other than a refusal
+	served, refused, failed []requestTiming
+	err                     error // the error of the first failed request
 }
 
 // evenSchedule returns the times at which requests are due at the given rate per second.
@@ -52,6 +52,7 @@ func (g *overloadGenerator) send(schedule []time.Duration) *overloadOutcomes {
 			defer mu.Unlock()
 			switch {
 			case err != nil:
+				outcomes.failed = append(outcomes.failed, timing)
 				outcomes.err = cmp.Or(outcomes.err, err)
 			case refused:
 				outcomes.refused = append(outcomes.refused, timing)
